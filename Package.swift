@@ -227,8 +227,10 @@ let members: [Target] = [
 let payments: [Target] = [
     .module(
         "Payments/SignerAPI",
-        ["ChainNaming", "Chains", "Contract", "Intent", "Primitives", "Protocol", "QuotedText", "TextFormats"],
-        optimized: .keepingActorHops),
+        [
+            "ChainNaming", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "QuotedText",
+            "TextFormats",
+        ], optimized: .keepingActorHops),
     .module(
         "Payments/PaymentLists",
         [

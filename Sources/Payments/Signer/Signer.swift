@@ -80,10 +80,7 @@ package struct Signer: Sendable {
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
         wallets = WalletProxy(
             client: client, wallets: ServedWallets(all: options.wallets, rules: rules), accounts: accounts,
-            chain: chain,
-            signedIDs: SignedIDs(
-                journal: served.journal, readings: served.payments?.readings, refusesRepeats: options.sending.requiresID
-            ))
+            chain: chain, signedIDs: SignedIDs(journal: served.journal, payments: served.payments))
         budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNodes()
         // With these, a payment can be accepted while the enclave is locked.

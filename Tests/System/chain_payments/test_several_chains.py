@@ -3,6 +3,7 @@
 """One signer for several chains: which chain a payment is for, mixed lists, and ids in the `sign` call."""
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import shutil
@@ -134,18 +135,37 @@ def ether(nonce, gas_price):
 
 
 @pytest.mark.both_stores
-def test_sign_warns_when_it_signs_an_id_for_a_second_transaction_also_after_a_restart(funded):
-    def warns(body):
-        status, signed = funded.signer.ask("sign", body)
-        assert status == 200 and signed["signed_transaction"]
-        return "warning" in signed
+def test_sign_refuses_a_second_transaction_for_an_id_unless_it_names_the_expired_one(funded):
+    def outcome(body):
+        return funded.signer.ask("sign", body)[1].get("reason", "signed")
 
-    assert [*map(warns, [signing(funded, 1), signing(funded, 1), ether(0, 1), ether(0, 2)])] == [False] * 4
+    assert [*map(outcome, [signing(funded, 1), signing(funded, 1), ether(0, 1), ether(0, 2)])] == ["signed"] * 4
     funded.restart()
-    assert warns(signing(funded, 2)) and warns(ether(1, 2))
+    assert outcome(signing(funded, 2)) == outcome(ether(1, 2)) == "id_conflict"
     assert funded.order("invoice", "1 SOL")["reason"] == "id_conflict"
+    expired = {"replaces_expired": signing(funded, 1)["transaction"]}
+    assert [outcome(signing(funded, each) | expired) for each in (2, 2, 3)] == ["signed", "signed", "id_conflict"]
     funded.order("paid", "1 SOL")
-    assert warns(signing(funded, 3) | {"payment_id": "paid"})
+    assert outcome(signing(funded, 3) | expired | {"payment_id": "paid"}) == "id_conflict"
+
+
+def test_sign_refuses_an_id_of_another_journal_and_reads_the_log_only_after_its_signatures(funded, folder):
+    def requests(path, body):
+        """The response, and how many requests for a signature it has taken."""
+        funded.gateway.bodies.clear()
+        return first.ask(path, body)[1], [each for each, _ in funded.gateway.bodies].count("/sign")
+
+    first, own = funded.signer, signing(funded, 1)
+    funded.order("earlier", "1 SOL")
+    for name in "one", "two":
+        response, count = requests("sign", own | {"payment_id": name})
+        assert "signature" in response and "position" not in response and count == 1
+    funded.state = folder / "second"
+    funded.start().order("invoice", "2 SOL")
+    assert requests("sign", own | funded.wallet)[0]["reason"] == "id_conflict"
+    funded.order("later", "3 SOL")
+    results = requests("sign/batch", {"requests": [own | {"payment_id": name} for name in ("later", "three")]})[0]
+    assert [each.get("reason") for each in results["results"]] == ["id_conflict", None]
 
 
 def test_a_signature_of_sign_is_no_sign_of_a_loss_and_a_recovery_frees_no_such_id(funded):
@@ -158,12 +178,12 @@ def test_a_signature_of_sign_is_no_sign_of_a_loss_and_a_recovery_frees_no_such_i
     assert funded.order("invoice", "0.001 SOL")["reason"] == "id_conflict"
 
 
-def test_with_require_id_sign_refuses_a_second_transaction_also_within_a_batch(payer):
-    results = payer.start("--require-id").signer.ask(
-        "sign/batch", {"requests": [signing(payer, 1), signing(payer, 2)]})[1]["results"]
+def test_of_two_transactions_with_one_id_in_a_batch_or_at_the_same_moment_only_one_is_signed(payer):
+    results = payer.start().signer.ask("sign/batch", {"requests": [signing(payer, 1), signing(payer, 2)]})[1]["results"]
     assert [(each["status"], "signed_transaction" in each) for each in results] == [(200, True), (409, False)]
-    assert payer.signer.ask("sign", signing(payer, 3))[1]["reason"] == "id_conflict" and not payer.gateway.signed
-    assert payer.signer.ask("sign", signing(payer, 1))[0] == 200
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        statuses = pool.map(lambda nonce: payer.signer.ask("sign", ether(nonce, 1))[0], range(4))
+    assert sorted(statuses) == [200, 409, 409, 409]
 
 
 def test_the_responses_have_only_the_fields_of_the_signers_own_description(funded):

@@ -28,7 +28,8 @@ CALLS = {
     "payment": (["ü/"], {}),
     "payments": ([], {"state": "sent", "before": 9, "limit": 5}),
     "senders": (["base"], {}),
-    "sign": ([], {"chain": "ethereum", "typed_data": {}, "path": "m/1", "note": "March", "payment_id": "a"}),
+    "sign": ([], {"chain": "ethereum", "typed_data": {}, "path": "m/1", "note": "March", "payment_id": "a",
+                  "replaces_expired": "AA=="}),
     "wait": (["a"], {"confirmations": 2, "final": True}),
 }
 FOR_JAVASCRIPT_LIBRARIES = {"provider", "solanaSigner"}

@@ -47,7 +47,7 @@ def test_a_refusal_keeps_its_error_only_while_the_payment_just_awaits_expiry(typ
     assert typescript.run("return failure(() => signer.pay(given.terms));", url=server.url, terms=terms)["name"] == kind
 
 
-def test_a_signature_has_the_signers_warning(stack):
-    server = stack.enter_context(Canned(200, {"signature": "00", "warning": "Signed before."}).running())
-    assert client.Signer(server.url).sign("solana", transaction="AA==", payment_id="a").warning == "Signed before."
-    assert server.bodies == [{"chain": "solana", "transaction": "AA==", "payment_id": "a"}]
+def test_a_rebuilt_transaction_names_the_expired_one(stack):
+    server = stack.enter_context(Canned(200, {"signature": "00"}).running())
+    assert client.Signer(server.url).sign("solana", transaction="AA==", payment_id="a", replaces_expired="AQ==")
+    assert server.bodies == [{"chain": "solana", "transaction": "AA==", "payment_id": "a", "replaces_expired": "AQ=="}]

@@ -276,16 +276,15 @@ def test_the_signatures_for_solana_kit_are_executed(typescript, payer, solana):
     assert (svm.get_balance(SOLANA_ANN), refused["name"], two["name"]) == (3 * SOL // 4, "NotPermitted", "TypeError")
 
 
-def test_a_second_solana_transaction_for_an_id_is_returned_only_to_code_that_reads_the_warning(
-        typescript, payer, solana):
+def test_a_second_solana_transaction_for_an_id_must_name_the_expired_one(typescript, payer, solana):
     svm, message = solana
     first = in_base64(message(SOL))
     svm.expire_blockhash()
     second, third = in_base64(message(SOL)), in_base64(message(SOL - 1))
-    error, warnings, signatures = typescript.run(SIGN + """
-        const warnings = [];
+    error, signatures = typescript.run(SIGN + """
+        const replacesExpired = { messageBytes: Buffer.from(given.first, "base64") };
         await sign({ paymentId: "a" }, given.first);
-        return [await failure(() => sign({ paymentId: "a" }, given.second)), warnings,
-                await sign({ paymentId: "a", onWarning: (warning) => warnings.push(warning) }, given.third)];
+        return [await failure(() => sign({ paymentId: "a" }, given.second)),
+                await sign({ paymentId: "a", replacesExpired }, given.third)];
         """, url=payer.signer.url, first=first, second=second, third=third)
-    assert (error["name"], len(warnings), len(signatures)) == ("IdConflict", 1, 1)
+    assert (error["name"], len(signatures)) == ("IdConflict", 1)

@@ -104,7 +104,7 @@ def test_no_route_signs_a_rejected_id_without_new_approvals(payer):
     office.load("50 ETH")
     direct = office.members.caller(office.instance, **payer.wallet)
     assert direct.refuses("rejected", "/sign", **body)["rejected_by"] == sign(body)["rejected_by"] == "dora"
-    results = payer.signer.ask("sign/batch", {"requests": [signing(2, 1, payment_id="INV-1"),
+    results = payer.signer.ask("sign/batch", {"requests": [signing(2, price=3, payment_id="INV-1"),
                                                            signing(3, 2, payment_id="INV-2")]})[1]["results"]
     assert [each.get("reason") for each in results] == ["rejected", None]
     assert "signed_transaction" not in results[0] and "signature" not in results[0]
@@ -114,7 +114,7 @@ def test_no_route_signs_a_rejected_id_without_new_approvals(payer):
     office.instance.kill("gateway")
     office.instance.start("gateway")
     payer.until("the same nonce can be bumped", lambda: "signature" in sign(signing(2, price=2, payment_id="INV-1")))
-    assert sign(signing(2, 1, payment_id="INV-1"))["reason"] == "rejected"
+    direct.refuses("rejected", "/sign", **signing(2, 1, payment_id="INV-1"))
 
 
 def test_a_rejected_fee_bump_blocks_neither_a_cheaper_bump_nor_a_cancellation(payer):
@@ -125,7 +125,8 @@ def test_a_rejected_fee_bump_blocks_neither_a_cheaper_bump_nor_a_cancellation(pa
     assert sign(signing(2))["signature"]
     payer.office.reject(sign(signing(2, price=1000 * GWEI))["request"])
     assert sign(signing(2, price=2))["signature"] and sign(signing(0, price=3, to=payer.address))["signature"]
-    assert sign(signing(2, nonce=1))["reason"] == "rejected"
+    direct = payer.office.members.caller(payer.office.instance, **payer.wallet)
+    direct.refuses("rejected", "/sign", **signing(2, nonce=1, payment_id="INV-1"))
 
 
 def test_a_payment_that_has_asked_people_is_released_by_no_higher_limit_restart_or_repeat(payer):

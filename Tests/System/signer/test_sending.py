@@ -244,3 +244,14 @@ def test_a_node_that_is_down_or_silent_is_named_without_its_key(bench, node, sta
 def test_the_example_pays_from_a_derived_wallet(bench, sender, node):
     said = bench.trial.run("", f"python -B '{ROOT}/examples/send_ether.py' {sender.url} {ANN}").stdout
     assert node.eth.get_transaction(said.split()[0])["from"] == sender.address
+
+
+def test_a_signer_without_a_node_signs_an_id_once_and_without_a_journal_not_at_all(bench, signer):
+    def outcome(at, nonce):
+        transaction = {"chainId": 1337, "nonce": nonce, "to": at.address, "value": 1, "gas": 21_000, "gasPrice": 1}
+        body = {"chain": "ethereum", "transaction": transaction, "payment_id": "once"}
+        return at.ask("sign", body)[1].get("reason", "signed")
+
+    assert [outcome(signer, nonce) for nonce in (0, 0, 1)] == ["signed", "signed", "id_conflict"]
+    with bench.signer("--state", "/dev/null/journal") as forgetful:
+        assert outcome(forgetful, 0) == "journal_required"

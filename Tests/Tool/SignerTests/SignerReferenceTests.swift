@@ -19,11 +19,17 @@ struct SignerReferenceTests {
         #expect(try Snapshot.text(at: file, for: generated) == generated, "\(Snapshot.hint)")
     }
 
-    @Test("the OpenAPI document has everything that release 0.3.0 described")
+    @Test("the OpenAPI document has everything that release 0.3.0 described, except the warning of sign")
     func released() throws {
         let file = Self.root.appending(path: "Tests/Fixtures/released/signer-openapi.json")
         let released = try JSONValue(parsing: Array(Data(contentsOf: file)))
-        #expect(Self.losses(from: released, in: try JSONValue(parsing: SignerOpenAPI.json.bytes), at: "") == [])
+        let present = try JSONValue(parsing: SignerOpenAPI.json.bytes)
+        let response = ["paths", "/sign", "post", "responses", "200", "content", "application/json", "schema"]
+        let warning = ["/" + (response + ["allOf"]).joined(separator: "/"), "/components/schemas/Warning"]
+        #expect(Set(Self.losses(from: released, in: present, at: "")) == Set(warning))
+        let schemas = [released, present].map { response.reduce(Optional($0)) { $0?.member($1) } }
+        guard case .array(let parts) = schemas[0]?.member("allOf") else { throw Violation(description: "no allOf") }
+        #expect(Self.losses(from: parts[0], in: schemas[1], at: "") == [])
         #expect(Self.losses(from: released, in: ["paths": [:]], at: "").contains("/paths//payments"))
     }
 

@@ -143,6 +143,4 @@ export interface Signed {
   transaction_id?: string;
   psbt?: string;
   hint?: string;
-  /** Set if the payment id was signed before for another transaction. Sending both can pay twice. */
-  warning?: string;
 }

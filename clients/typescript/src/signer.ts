@@ -80,8 +80,10 @@ export interface SignRequest extends Abortable {
   typedData?: object | undefined;
   path?: string | undefined;
   note?: string | undefined;
-  /** Unlike the id of `pay`, it doesn't stop a second payment. Check the result's `warning`. */
+  /** A second transaction with the same ID throws `IdConflict` if both could be mined. */
   paymentId?: string | undefined;
+  /** The `transaction` that was last signed with `paymentId`. Pass it only if it has expired and was never mined. */
+  replacesExpired?: string | object | undefined;
 }
 
 interface CheckedList {
@@ -266,11 +268,13 @@ export class Signer {
   /** Sign one transaction, message or typed data. Nothing is sent to a chain. */
   sign(request: SignRequest): Promise<Signed>;
   async sign(request: SignRequest, ...extra: unknown[]): Promise<Signed> {
-    const names = ["chain", "transaction", "message", "typedData", "path", "note", "paymentId", "signal"] as const;
+    const names = [
+      "chain", "transaction", "message", "typedData", "path", "note", "paymentId", "replacesExpired", "signal",
+    ] as const;
     requireKnown(request, "sign", names);
     requireNoMore(extra, "sign");
-    const { chain, transaction, message, typedData, path, note, paymentId, signal } = request;
-    const content = { transaction, message, typed_data: typedData };
+    const { chain, transaction, message, typedData, path, note, paymentId, replacesExpired, signal } = request;
+    const content = { transaction, message, typed_data: typedData, replaces_expired: replacesExpired };
     const body = { wallet_name: this.#wallet, chain, ...content, path, note, payment_id: paymentId };
     return this.#connection.call("sign", { body, signal });
   }
@@ -287,11 +291,11 @@ export class Signer {
 
   /** A signer for @solana/kit. With `paymentId`, create one for each payment. */
   async solanaSigner(options: SolanaSignerOptions = {}): Promise<SolanaSigner> {
-    requireKnown(options, "solanaSigner", ["paymentId", "note", "path", "onWarning"]);
+    requireKnown(options, "solanaSigner", ["paymentId", "note", "path", "replacesExpired"]);
     requireIdIfNamed(options);
     const { paymentId, note, path } = options;
-    const sign = (transaction: string, signal: AbortSignal | undefined) =>
-      this.sign({ chain: "solana", transaction, paymentId, note, path, signal });
+    const sign = (transaction: string, replacesExpired: string | undefined, signal: AbortSignal | undefined) =>
+      this.sign({ chain: "solana", transaction, paymentId, replacesExpired, note, path, signal });
     return createSolanaSigner(await this.address("solana", { path }), sign, options);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import { IdConflict, Unavailable } from "./errors.js";
+import { Unavailable } from "./errors.js";
 import type { Signed } from "./results.js";
 
 // @solana/kit marks its types with these properties, which exist only at compile time. Declaring them here makes the
@@ -13,15 +13,12 @@ export type SolanaAddress = string & {
 export type SolanaSignature = Uint8Array & { readonly "__brand:@solana/kit": "SignatureBytes" };
 
 export interface SolanaSignerOptions {
-  /** For approvers and the audit log. It lets the signer warn of a second transaction for the same payment. */
+  /** For approvers and the audit log. Signing a second transaction with the same ID throws `IdConflict`. */
   paymentId?: string | undefined;
   note?: string | undefined;
   path?: string | undefined;
-  /**
-   * Called if `paymentId` was signed before for another transaction. Return to use the new signature, or throw to
-   * discard it. Without this function, the signature is discarded with `IdConflict`.
-   */
-  onWarning?: ((warning: string) => void | Promise<void>) | undefined;
+  /** The transaction that was last signed with `paymentId`. Pass it only if it has expired and was never mined. */
+  replacesExpired?: { readonly messageBytes: ArrayLike<number> } | undefined;
 }
 
 /** A `TransactionPartialSigner` for @solana/kit. It only signs: nothing is sent, and the journal tracks no outcome. */
@@ -36,9 +33,11 @@ export interface SolanaSigner {
 }
 
 export function createSolanaSigner(
-  address: string, sign: (base64: string, signal: AbortSignal | undefined) => Promise<Signed>,
-  { paymentId, onWarning = discard }: SolanaSignerOptions,
+  address: string,
+  sign: (base64: string, expired: string | undefined, signal: AbortSignal | undefined) => Promise<Signed>,
+  { paymentId, replacesExpired }: SolanaSignerOptions,
 ): SolanaSigner {
+  const expired = replacesExpired ? inBase64(replacesExpired.messageBytes) : undefined;
   return Object.freeze<SolanaSigner>({
     address: address as SolanaAddress,
     paymentId,
@@ -48,11 +47,9 @@ export function createSolanaSigner(
       }
       const signatures = [];
       for (const { messageBytes } of transactions) {
-        const base64 = btoa(Array.from(messageBytes, (byte) => String.fromCharCode(byte)).join(""));
-        const { signature, warning } = await sign(base64, config?.abortSignal);
+        const { signature } = await sign(inBase64(messageBytes), expired, config?.abortSignal);
         const bytes = signature?.replace(/^0x/, "").match(/../g)?.map((digits) => parseInt(digits, 16));
         if (bytes?.length !== 64) throw new Unavailable("The signer's response has no signature.");
-        if (warning !== undefined) await onWarning(warning);
         signatures.push(Object.freeze({ [address]: Uint8Array.from(bytes) as SolanaSignature }));
       }
       return signatures;
@@ -60,6 +57,6 @@ export function createSolanaSigner(
   });
 }
 
-function discard(warning: string): never {
-  throw new IdConflict(warning, { reason: "id_conflict" });
+function inBase64(bytes: ArrayLike<number>): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }

@@ -3,14 +3,11 @@
 
 import Contract
 import NodeCache
-import SignerAPI
+package import SignerAPI
 
 // What the readings of the audit log mean for the jobs and the payments. `LogStanding.swift` decides.
 
 extension Engine {
-    /// Each gateway of a fleet can refuse once, and another journal can come first several times.
-    private static var mostReadingsOfJob: Int { 2 * LogStanding.mostPositions }
-
     func requireCompleteJournal() throws(SignerError) {
         if let obstacle = standing.obstacle { throw obstacle }
     }
@@ -26,16 +23,15 @@ extension Engine {
     ///
     /// - Returns: false if its last reading has found nothing.
     mutating func beginReading() -> Bool {
-        guard case .ready = job.stage, job.importCount != importCount, job.readingCount < Self.mostReadingsOfJob else {
-            return false
-        }
+        guard case .ready = job.stage, job.importCount != importCount, job.readingCount < LogStanding.mostReadings
+        else { return false }
         noteReading(offering: nil)
         return true
     }
 
     /// - Parameter signing: nil if the gateway has refused a dry run.
     mutating func readLog(before signing: Job<Family>.Signing?, offering position: String?) throws(SignerError) {
-        guard job.readingCount < Self.mostReadingsOfJob else { throw .overtaken }
+        guard job.readingCount < LogStanding.mostReadings else { throw .overtaken }
         job.awaitLog(before: signing, at: now)
         noteReading(offering: position)
     }
@@ -153,10 +149,12 @@ extension Refusal {
 }
 
 extension SignerError {
-    fileprivate static let overtaken = SignerError(
+    /// The gateway still refuses the position after ``LogStanding/mostReadings``.
+    package static let overtaken = SignerError(
         .failed, .busy, "Another signer keeps signing for this address.", hint: "send all payments through one signer")
 
-    fileprivate static func unreadableLog(_ cause: String) -> SignerError {
+    /// The gateway refuses the position, and the reading has failed.
+    package static func unreadableLog(_ cause: String) -> SignerError {
         SignerError(.gatewayUnavailable, "The signer must read the audit log before it signs, but can't yet. \(cause)")
     }
 }

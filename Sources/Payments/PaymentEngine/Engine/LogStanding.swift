@@ -4,7 +4,7 @@
 package import LogGaps
 import NodeCache
 package import SignerAPI
-import TextFormats
+package import TextFormats
 
 // Why an ID is mined at most once, whatever happens to its journal. `Models/journals.pml` is a model of this argument.
 //
@@ -77,25 +77,27 @@ package enum LogDemand: Sendable {
 
 /// Whether an address may sign, as far as the audit log is concerned. A start, a takeover, a failover, a refusal,
 /// `payments recover` and `payments confirm` all end in ``take(_:)``.
-struct LogStanding: Sendable {
+package struct LogStanding: Sendable {
     /// For so long, a log must be unreadable at a gateway that responds, until the journal is trusted on its own.
     private static let patience = Duration.seconds(30)
     /// One for each gateway that has refused a request recently. A header has no room for more.
     static let mostPositions = 16
+    /// For one signature. Each gateway of a fleet can refuse once, and another journal can come first several times.
+    package static let mostReadings = 2 * mostPositions
 
     /// Whether the journal may have gone back, and no reading has settled that. The journal stores it.
     private(set) var isRestored: Bool
     /// nil while it may sign.
     private(set) var obstacle: SignerError? = .logNotRead
     /// The newest is last.
-    private(set) var positions: [String] = []
+    package private(set) var positions: [String] = []
     private(set) var isReading = false
     private var demand: LogDemand? = .known
     /// From a refusal, until the reading that follows it has ended.
     private var offered: String?
     private var failingSince: Moment?
 
-    init(isRestored: Bool) { self.isRestored = isRestored }
+    package init(isRestored: Bool) { self.isRestored = isRestored }
 
     var wantsReading: Bool { demand != nil }
 
@@ -105,20 +107,20 @@ struct LogStanding: Sendable {
     }
 
     /// - Parameter position: from the gateway's refusal.
-    mutating func requireFreshReading(offering position: String? = nil) {
+    package mutating func requireFreshReading(offering position: String? = nil) {
         demand = .fresh
         offered = position
     }
 
     /// - Returns: nil if no reading begins now.
-    mutating func beginReading() -> LogDemand? {
+    package mutating func beginReading() -> LogDemand? {
         guard !isReading, let demand = demand.take() else { return nil }
         isReading = true
         return demand
     }
 
     /// - Returns: false if the gateway's refusal stands, because the log couldn't be read.
-    mutating func endReading(failed hasFailed: Bool, at now: Moment) -> Bool {
+    package mutating func endReading(failed hasFailed: Bool, at now: Moment) -> Bool {
         isReading = false
         // A reading that began before the refusal doesn't count for it.
         guard demand == nil, let position = offered.take() else { return true }
@@ -137,7 +139,7 @@ struct LogStanding: Sendable {
     }
 
     /// Takes the position that has come with a signature or a dry run.
-    mutating func advance(to position: String) {
+    package mutating func advance(to position: String) {
         // A position is `GATEWAY-NUMBER`.
         let gateway = position.prefix { $0 != "-" } + "-"
         positions.removeAll { $0.hasPrefix(gateway) }

@@ -40,6 +40,11 @@ extension Records {
         try lookup.queries.allSatisfy { try database.run($0).isEmpty }
     }
 
+    /// Makes the transaction fail with ``IDTaken`` if such a signature has the ID.
+    package func requireNoSignature(withID id: PaymentID) throws {
+        try database.queue(Self.query(ofSigned: id).expecting(.noRows, else: .idTaken))
+    }
+
     /// Makes the transaction fail with ``IDTaken`` unless the lookup finds nothing at all.
     package func requireUnused(_ lookup: IDLookup) throws {
         for query in lookup.queries { try database.queue(query.expecting(.noRows, else: .idTaken)) }

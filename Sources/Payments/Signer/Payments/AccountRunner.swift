@@ -310,6 +310,10 @@ private struct PendingStep<Family: ChainFamily & StoredChain>: Sendable where Fa
     var endsPayment: Bool { step.payments.contains { !$0.payment.isOpen } }
 
     func write(with writer: AccountWriter, in records: Records) throws {
+        // A `sign` call can have taken a new payment's ID since its lookup. An imported payment has no caller.
+        for change in step.payments where change.before == nil && change.payment.caller != nil {
+            if let id = change.payment.id { try records.requireNoSignature(withID: PaymentID(id)) }
+        }
         let numbers = try writer.write(step, in: records)
         try records.addEvents(for: step.payments, numbers: numbers, of: row, at: time)
         if endsRecovery { try records.addEventsAfterRecovery(of: row.number, at: time) }

@@ -30,6 +30,7 @@ struct ChainContext: Sendable {
     let caller: String
     let clock: any SignerClock
     let tokens = TokenDecimals()
+    let turns = SigningTurns()
 }
 
 /// An amount in the smallest unit. Its token is nil for the coin.
@@ -165,8 +166,12 @@ extension ChainService {
             return .screened(job: job, verdict ?? .later(failure: nil))
         case .dryRun(let order):
             let run = await result {
-                try await request(order) {
-                    try await context.client.dryRun($0, by: payer, labels: $1, claim: order.claim(of: payer, on: chain))
+                let claim = order.claim(of: payer, on: chain)
+                return try await context.inTurn(of: payer, under: claim) {
+                    let run = try await request(order) {
+                        try await context.client.dryRun($0, by: payer, labels: $1, claim: claim)
+                    }
+                    return (run, run.position)
                 }
             }
             return .dryRunEnded(run)
@@ -224,16 +229,15 @@ extension ChainService {
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
         let claim = order.claim(of: payer, on: chain)
-        let (signature, rejections, position) = try await request(order) {
-            try await context.client.signature(of: $0, by: payer, labels: $1, claim: claim)
+        return try await context.inTurn(of: payer, under: claim) {
+            let (bytes, rejections, position) = try await request(order) {
+                try await context.client.signature(of: $0, by: payer, labels: $1, claim: claim)
+            }
+            guard let signed = signed(order.transaction, with: bytes, by: payer) else { throw SignerError.forged }
+            context.monitor.log(signed: signed.id, in: order.slot, by: payer, on: chain)
+            if claim != nil { context.record(isUnfenced: position == nil) }
+            return (Event<Family>.signed(.success(signed), rejections: rejections, position: position), position)
         }
-        guard let signed = signed(order.transaction, with: signature, by: payer) else { throw SignerError.forged }
-        context.monitor.log(signed: signed.id, in: order.slot, by: payer, on: chain)
-        if claim != nil, context.readings.record(isUnfenced: position == nil), let cause = context.readings.trouble {
-            context.monitor.logger.warning(
-                "only the journal keeps IDs from paying twice", metadata: ["cause": "\(cause)"])
-        }
-        return .signed(.success(signed), rejections: rejections, position: position)
     }
 
     /// The signer writes every field of these requests, so an unknown one means that the programs don't fit together.

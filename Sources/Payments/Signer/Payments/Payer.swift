@@ -81,8 +81,15 @@ extension SignatureOrder {
     }
 
     func claim(of payer: Payer, on chain: ChainName) -> LogClaim? {
-        guard let valid = positions?.filter({ LogClaim.gateway(of: $0) != nil }) else { return nil }
-        return LogClaim(chain: chain.id, address: "\(payer.address)", positions: valid)
+        positions.map { LogClaim(of: payer, on: chain, positions: $0) }
+    }
+}
+
+extension LogClaim {
+    /// Leaves out what a gateway has sent in place of a position.
+    init(of payer: Payer, on chain: ChainName, positions: [String]) {
+        let valid = positions.filter { Self.gateway(of: $0) != nil }
+        self.init(chain: chain.id, address: "\(payer.address)", positions: valid)
     }
 }
 

@@ -1,101 +1,149 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
+import ChainNaming
 import Contract
+import GatewayAPI
+import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
 import PaymentEngine
 import PaymentJournal
-import Primitives
+import Protocol
+import Session
 import SignerAPI
 import TextFormats
+import Timing
 import Wallets
 
-/// Remembers the `payment_id` of each transaction that the signer's `sign` call has signed. That call makes no promise
-/// about an id, but it can tell when a second transaction could be mined beside the first.
+/// Keeps the `sign` call from returning two transactions with one ID that could both be mined.
+///
+/// The journal records each transaction before its client gets it. For an address that the signer has a node for, the
+/// request also names a position, so the journal has what others have signed (`LogStanding.swift`).
 struct SignedIDs: Sendable {
-    /// A transaction with an id.
-    struct Entry: Sendable {
-        let id: PaymentID
-        /// Equal for transactions of which the chain executes at most one.
-        let claim: [UInt8]
-        /// It ends with the call, whether or not that gets a signature.
-        var mark: LogReadings.SigningMark?
-
-        /// nil unless the request is for a transaction with an id.
-        ///
-        /// - Parameter wallet: the bytes that tell its wallet from others.
-        init?(_ fields: JSONBody, wallet: [UInt8]) throws {
-            let keys = WalletCalls.request
-            guard try !fields.asksForDryRun, let text = try fields[keys.paymentID] else { return nil }
-            var request = try SigningRequest(fields)
-            request.foreignInputs = .unmarked
-            guard request.kind == .transaction else { return nil }
-            let signable = try request.read()
-            // The wallet and the path stand for the address, which only the enclave knows before it signs.
-            let intent = signable.intent.signed(by: Address(bytes: [], text: ""))
-            let parts = [wallet, Array(request.path.description.utf8), intent.replacementKey ?? signable.payload]
-            id = PaymentID(text)
-            claim = SHA256.digest(parts.flatMap { SHA256.digest($0) })
-        }
-    }
-
-    private static let sentence =
-        """
-        A different transaction has already been signed with this payment_id. Both can be mined, so it could be paid \
-        twice.
-        """
+    /// Sends the request with this header, and verifies the signature.
+    typealias Request = (LogClaim?) async throws -> WalletClient.Exchange
 
     /// A signer without a node opens its journal only for these.
     let journal: @Sendable () async -> Journal
     /// nil without a node.
-    let readings: LogReadings?
-    /// `--require-id`.
-    let refusesRepeats: Bool
+    let payments: Payments?
 
-    /// Spares the budget a signature that would be withheld.
-    func check(_ entry: Entry) async throws {
-        guard refusesRepeats else { return }
+    func signature(of transaction: IdentifiedTransaction, by request: Request) async throws -> WalletClient.Exchange {
         let journal = await journal()
         try journal.requireDurable()
-        if let term = journal.term, let obstacle = await readings?.firstReport(in: term).obstacle(isRestored: false) {
-            throw obstacle
-        }
-        if try await journal.read({ try $0.hasRival(of: entry) }) { throw Self.refusal }
-    }
-
-    /// Call it once the transaction is signed, and before the client gets it.
-    ///
-    /// - Returns: a warning for the client.
-    func record(_ entry: Entry) async throws -> String? {
-        do {
-            let journal = await journal()
-            journal.unusedIDs.remove([entry.id])
-            return try await journal.write { [refusesRepeats] records in
-                let isRepeat = try records.hasRival(of: entry)
-                guard !(isRepeat && refusesRepeats) else { throw Self.refusal }
-                try records.recordSignature(of: entry.id, claim: entry.claim)
-                return isRepeat ? Self.sentence : nil
+        // Without a node, no timer does that.
+        if payments == nil { await journal.recheck() }
+        let term = try journal.requireTerm()
+        guard let (context, payer) = try account(of: transaction) else {
+            if let obstacle = await payments?.readings.firstReport(in: term).obstacle(isRestored: false) {
+                throw obstacle
             }
-        } catch {
-            guard !refusesRepeats else { throw error }
-            return "The signer can't tell whether this payment_id was signed before. \(SignerError(error).sentence)"
+            return try await attempt(transaction, from: nil, in: journal, term) { try await request(nil) }
+        }
+        return try await context.turns.withTurn(of: payer.address, in: term) { standing in
+            let chain = try await context.nodes.name()
+            let account = AccountName(chain: chain, address: payer.address)
+            var report = await context.readings.report(.known, for: account, in: term)
+            for _ in 0...LogStanding.mostReadings {
+                let isRestored = try await journal.read { try $0.isRestored(payer.address.bytes, on: chain.id) }
+                if let obstacle = report.obstacle(isRestored: isRestored) { throw obstacle }
+                let claim = LogClaim(of: payer, on: chain, positions: standing.positions)
+                do {
+                    let exchange = try await attempt(transaction, from: account, in: journal, term) {
+                        try await request(claim)
+                    }
+                    let position = try exchange[WalletCalls.answer.position]
+                    if let position { standing.advance(to: position) }
+                    context.record(isUnfenced: position == nil)
+                    return exchange
+                } catch let error as SignerError where error.reason == Reason.logUnread.rawValue {
+                    standing.requireFreshReading(offering: error.refusal?.position)
+                }
+                report = await context.readings.report(standing.beginReading() ?? .fresh, for: account, in: term)
+                guard standing.endReading(failed: report.failure != nil, at: context.clock.now) else {
+                    throw SignerError.unreadableLog(report.failure ?? "")
+                }
+            }
+            throw SignerError.overtaken
         }
     }
 
-    private static var refusal: SignerError {
-        SignerError(
-            .idConflict, sentence,
-            hint: "resend the first transaction; POST payments can safely rebuild an expired one")
+    /// nil unless the signer has a node for the address. The call serves only the first EVM chain.
+    private func account(of transaction: IdentifiedTransaction) throws -> (ChainContext, Payer)? {
+        let chain = payments?.chains.first { $0.context.nodes.network == transaction.network }
+        guard let context = chain?.context else { return nil }
+        let wallet = try WalletIdentity(WrittenJSON.object(transaction.source).bytes)
+        for payer in context.payers where payer.path == nil || payer.path == transaction.path {
+            if try WalletIdentity(payer.body { _ in }) == wallet { return (context, payer) }
+        }
+        return nil
+    }
+
+    /// The first check spares the budget a signature that would be withheld. The second one decides, because it shares
+    /// a transaction of the journal with the record.
+    private func attempt(
+        _ transaction: IdentifiedTransaction, from account: AccountName?, in journal: Journal, _ term: Term,
+        _ request: () async throws -> WalletClient.Exchange
+    ) async throws -> WalletClient.Exchange {
+        let id = transaction.id
+        let admission = try await journal.read { try $0.admission(of: transaction, from: account) }
+        // With a claim in the journal, readings skip the ID anyway. A logged payment must get its new attempt.
+        let marks = admission == .first ? payments?.readings.signingMarks : nil
+        marks?.begin(id)
+        do {
+            let exchange = try await request()
+            journal.unusedIDs.remove([id])
+            try await journal.write(in: term) { try $0.record(transaction, from: account) }
+            marks?.end(id)
+            return exchange
+        } catch {
+            if marks?.end(id) == true { try await journal.write { try $0.bar([id.text]) } }
+            throw error
+        }
+    }
+}
+
+/// Equal for two requests that name the same wallet, whether the signer or its client has written those fields.
+private struct WalletIdentity: Equatable {
+    private let sealed: String?
+    private let origin: WalletOrigin?
+    private let language: SeedLanguage
+    private let passphrase: String
+
+    init(_ request: [UInt8]) throws {
+        let (fields, keys) = (try JSONBody(request, WalletCalls.sign.request), WalletCalls.source)
+        sealed = try fields[keys.wallet] ?? fields[keys.otherName]
+        origin = try WalletSource(
+            seedType: fields[keys.seedType.name]?.string(), seedData: fields[keys.seedData.name]?.string(),
+            strength: fields[keys.strength]
+        ).origin
+        language = try fields[keys.language] ?? .english
+        passphrase = try fields[keys.passphrase.name]?.string() ?? ""
     }
 }
 
 extension Records {
-    fileprivate func hasRival(of entry: SignedIDs.Entry) throws -> Bool {
-        let payment: JournalEntry<UnreadChain>? = try self.entry(withID: entry.id)
-        let sql = "SELECT 1 FROM signed_ids WHERE id = ? AND claim != ? LIMIT 1"
-        return try payment != nil || !database.run(sql, [entry.id.text, entry.claim]).isEmpty
+    /// - Parameter account: nil unless the signer has a node for the transaction's address.
+    func admission(
+        of transaction: IdentifiedTransaction, from account: AccountName?
+    ) throws -> IdentifiedTransaction.Admission {
+        let rows = try database.run("SELECT claim FROM signed_ids WHERE id = ?", [transaction.id.text])
+        let claims: [[UInt8]] = try rows.map { try $0["claim"] }
+        let earlier = try report(withID: transaction.id, caller: nil)
+        return try transaction.admission(
+            after: claims, earlier?.payment, isOfSameAccount: earlier.map { AccountName($0.account) } == account)
+    }
+
+    /// Call it once the transaction is signed, and before the client gets it. It throws if the client must not.
+    func record(_ transaction: IdentifiedTransaction, from account: AccountName?) throws {
+        switch try admission(of: transaction, from: account) {
+        case .first: try recordSignature(of: transaction.id, claim: transaction.claim)
+        case .replacesExpired:
+            try database.run("UPDATE signed_ids SET claim = ? WHERE id = ?", [transaction.claim, transaction.id.text])
+        case .sameClaim, .joinsLoggedPayment: break
+        }
     }
 
     /// For a signature that is no attempt of a payment in the journal.

@@ -29,23 +29,27 @@ struct WalletProxy: Sendable {
             throw RequestError(
                 .notPermitted, message: "The signer doesn't export wallet phrases.", hint: "use renclave wallet export")
         }
-        let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
+        let (fields, expired) = try Self.forwarded(given.isEmpty ? Array("{}".utf8) : given, to: call)
         let completed = try await complete(fields, for: call)
         let body = WrittenJSON.object(completed.members).bytes
-        let entry = call == .sign ? try await admit(fields, ofWallet: completed.members) : nil
-        let exchange = try await client.granted(call, body)
+        let exchange: WalletClient.Exchange
         switch call {
-        case .create, .export: try await client.check(exchange[keys.wallet], of: exchange)
-        case .address, .namedAddress: try await checkAddresses(of: exchange, asked: fields)
-        case .account: try await checkAccount(of: exchange, asked: fields)
-        case .sign: try checkSignature(of: exchange, asked: fields, ofWalletAt: completed.place)
+        case .create, .export:
+            exchange = try await client.granted(call, body)
+            try await client.check(exchange[keys.wallet], of: exchange)
+        case .address, .namedAddress:
+            exchange = try await client.granted(call, body)
+            try await checkAddresses(of: exchange, asked: fields)
+        case .account:
+            exchange = try await client.granted(call, body)
+            try await checkAccount(of: exchange, asked: fields)
+        case .sign:
+            let admitted = try await request(fields, replacing: expired, ofWallet: completed)
+            return SignerResponse(.object(try await sign(admitted)))
         }
-        // Only declared fields: some clients would read "Address" in place of the "address" that was checked.
-        let answer = try exchange.answer.read(call.declaration, from: client.gateway.address) { $0 }
         // The proof of a new wallet covers only its sealed text, and a client could fund the address beside it.
         let unproven = call == .create ? [keys.addressOfKey.name, keys.chainOfKey.name] : []
-        return SignerResponse(
-            .object(answer.written.filter { !unproven.contains($0.name) } + (try await record(entry))))
+        return SignerResponse(.object(try declaredFields(of: exchange).filter { !unproven.contains($0.name) }))
     }
 
     /// `POST /sign/batch`. Each request gets the checks of `POST /sign`, and one that fails them is not sent.
@@ -53,31 +57,79 @@ struct WalletProxy: Sendable {
         let fields = try JSONBody(given, SignBatch.call.request)
         let shared = try await wallets.complete(fields, on: nil)
         let requests = try await requests(of: fields, sharing: shared)
+        // The gateway reads a position only in a single call.
+        if requests.contains(where: { (try? $0.get())?.identified != nil }) { return await signOneByOne(requests) }
         let answer: BatchAnswer
         do {
             answer = try await client.signBatch(
-                requests.map { $0.map(\.body) },
+                requests.map { $0.map { WrittenJSON.object($0.members).bytes } },
                 source: WrittenJSON.object(shared.members.filter { $0.name != SignBatch.requests.name }).bytes)
         } catch let refusal as WalletClient.BatchRefusal {
             throw SignerError(refused: refusal.answer, by: client.gateway.address)
         }
-        var results: [[UInt8]] = []
-        for (request, result) in zip(requests, answer.results) {
-            results.append(try await checked(result, asked: request))
-        }
+        let results = try zip(requests, answer.results).map { try checked($1, asked: $0) }
         return SignerResponse(answer.json(results: results), mediaType: "application/json", status: 200)
+    }
+
+    /// - Returns: the fields of the response.
+    private func sign(_ request: SignatureCall) async throws -> WrittenJSON.Members {
+        let body = WrittenJSON.object(request.members + request.sharedWallet).bytes
+        func send(_ claim: LogClaim?) async throws -> WalletClient.Exchange {
+            let exchange = try await client.granted(.sign, body, claim: claim)
+            try checkSignature(of: exchange, asked: request.fields, ofWalletAt: request.place)
+            return exchange
+        }
+        guard let transaction = request.identified else { return try await declaredFields(of: send(nil)) }
+        let exchange = try await signedIDs.signature(of: transaction, by: send)
+        return try declaredFields(of: exchange).filter { $0.name != keys.position.name }
+    }
+
+    /// The response has the form of a batch's.
+    private func signOneByOne(_ requests: [Result<SignatureCall, RequestError>]) async -> SignerResponse {
+        let receiptName = RulesCalls.receipt.name
+        var results: [WrittenJSON] = []
+        var receipt: WrittenJSON?
+        var outage: SignerError?
+        for request in requests {
+            var (status, fields): (Int, WrittenJSON.Members) = (200, [])
+            do {
+                // Each further request could take as long to fail.
+                if let outage { throw outage }
+                fields = try await sign(request.get())
+            } catch {
+                let error = SignerError(error)
+                if error.isOf(.gatewayUnavailable) { outage = error }
+                status = error.status
+                fields = (try? JSONNode(body: error.body.bytes).object().written) ?? []
+            }
+            if let last = fields.first(where: { $0.name == receiptName }) { receipt = last.value }
+            results.append(.object(Self.field(ofStatus: status) + fields.filter { $0.name != receiptName }))
+        }
+        return SignerResponse(.object([(SignBatch.results.name, .list(results)), (receiptName, receipt)]))
     }
 
     // MARK: The request
 
-    /// One request of a batch.
-    private struct BatchRequest {
+    /// One request for a signature, alone or in a batch.
+    private struct SignatureCall {
         let fields: JSONBody
         /// What is sent.
-        let body: [UInt8]
+        let members: WrittenJSON.Members
+        /// The fields of its batch that name its wallet; empty if it names one itself.
+        let sharedWallet: WrittenJSON.Members
         /// The place of its wallet among the signer's; nil for any other wallet.
         let place: Int?
-        let entry: SignedIDs.Entry?
+        let identified: IdentifiedTransaction?
+    }
+
+    /// Takes the signer's own field out of a request for a signature.
+    private static func forwarded(
+        _ body: [UInt8], to call: WalletRequest.Call
+    ) throws -> (fields: JSONBody, expired: JSONNode?) {
+        guard call == .sign else { return (try JSONBody(body, call.declaration.request), nil) }
+        let (given, own) = (try JSONBody(body, SignRequest.fields), SignRequest.replacesExpired.name)
+        let others = WrittenJSON.object(given.written.filter { $0.name != own })
+        return (try JSONBody(others.bytes, WalletCalls.sign.request), given[own])
     }
 
     private func complete(_ fields: JSONBody, for call: WalletRequest.Call) async throws -> ServedWallets.Completed {
@@ -90,36 +142,31 @@ struct WalletProxy: Sendable {
 
     /// - Parameter shared: the batch, with its wallet.
     private func request(
-        _ fields: JSONBody, of batch: JSONBody, sharing shared: ServedWallets.Completed
-    ) async throws -> BatchRequest {
+        _ body: [UInt8], of batch: JSONBody, sharing shared: ServedWallets.Completed
+    ) async throws -> SignatureCall {
+        let (fields, expired) = try Self.forwarded(body, to: .sign)
         let network = try fields[WalletCalls.request.chain]
         let namesNoWallet = !fields.hasSourceField && !batch.hasSourceField
         let needsOtherDefault = namesNoWallet && wallets.defaultPlace(on: network) != shared.place
-        guard fields.has(WalletCalls.source.name) || needsOtherDefault else {
-            let entry = try await admit(
-                fields, ofWallet: fields.hasSourceField ? fields.written : shared.members, inBatch: true)
-            return BatchRequest(
-                fields: fields, body: fields.node.written, place: fields.hasSourceField ? nil : shared.place,
-                entry: entry)
+        if fields.has(WalletCalls.source.name) || needsOtherDefault {
+            return try await request(fields, replacing: expired, ofWallet: wallets.complete(fields, on: network))
         }
-        let completed = try await wallets.complete(fields, on: network)
-        return BatchRequest(
-            fields: fields, body: WrittenJSON.object(completed.members).bytes, place: completed.place,
-            entry: try await admit(fields, ofWallet: completed.members, inBatch: true))
+        let own = ServedWallets.Completed(members: fields.written, place: fields.hasSourceField ? nil : shared.place)
+        let sharedWallet = fields.hasSourceField ? [] : shared.members.filter { $0.name != SignBatch.requests.name }
+        return try await request(fields, replacing: expired, ofWallet: own, sharedWallet: sharedWallet)
     }
 
     private func requests(
         of batch: JSONBody, sharing shared: ServedWallets.Completed
-    ) async throws -> [Result<BatchRequest, RequestError>] {
+    ) async throws -> [Result<SignatureCall, RequestError>] {
         let (list, limits) = (try batch.required(SignBatch.requests.name), Limits.batchRequests)
         guard let nodes = try? list.elements(atMost: limits.upperBound), limits.contains(nodes.count) else {
             throw list.refusal(.outOfRange, "must be a list of \(limits.lowerBound) to \(limits.upperBound) requests")
         }
-        var requests: [Result<BatchRequest, RequestError>] = []
+        var requests: [Result<SignatureCall, RequestError>] = []
         for node in nodes {
             do {
-                let fields = try JSONBody(node.written, WalletRequest.Call.sign.declaration.request)
-                requests.append(.success(try await request(fields, of: batch, sharing: shared)))
+                requests.append(.success(try await request(node.written, of: batch, sharing: shared)))
             } catch let error as RequestError {
                 requests.append(.failure(error))
             }
@@ -133,54 +180,44 @@ struct WalletProxy: Sendable {
         call == .sign && (try? JSONNode(body: body).object()[WalletCalls.request.flexible.name]) == nil
     }
 
-    /// Refuses a transaction for another chain, or one that `--require-id` forbids.
-    ///
-    /// - Parameters:
-    ///   - members: those that name the wallet, among others.
-    ///   - inBatch: then only its result is refused, because earlier requests of the batch count too.
-    private func admit(
-        _ fields: JSONBody, ofWallet members: WrittenJSON.Members, inBatch: Bool = false
-    ) async throws -> SignedIDs.Entry? {
-        let request = try SigningRequest(fields)
-        if request.network == Accounts.network, request.kind == .transaction {
-            try await chain.require(EthereumTransaction(request.content).chainID)
+    /// Refuses a transaction for another chain.
+    private func request(
+        _ fields: JSONBody, replacing expired: JSONNode?, ofWallet completed: ServedWallets.Completed,
+        sharedWallet: WrittenJSON.Members = []
+    ) async throws -> SignatureCall {
+        let signing = try SigningRequest(fields)
+        if signing.network == Accounts.network, signing.kind == .transaction {
+            try await chain.require(EthereumTransaction(signing.content).chainID)
         }
-        guard fields.has(WalletCalls.request.paymentID) else { return nil }
-        // The passphrase stays out of the journal, even as a hash.
-        let names = WalletCalls.sourceFields.names.filter { $0 != WalletCalls.source.passphrase.name }
-        let source = members.filter { names.contains($0.name) }.sorted { $0.name < $1.name }
-        guard var entry = try SignedIDs.Entry(fields, wallet: WrittenJSON.object(source).bytes) else { return nil }
-        if !inBatch { try await signedIDs.check(entry) }
-        entry.mark = signedIDs.readings.map { LogReadings.SigningMark(entry.id, in: $0) }
-        return entry
-    }
-
-    /// - Returns: the field `warning`, if the response needs it.
-    private func record(_ entry: SignedIDs.Entry?) async throws -> WrittenJSON.Members {
-        guard let entry else { return [] }
-        return [(SigningWarning.warning.name, try await signedIDs.record(entry).map(WrittenJSON.text))]
+        return SignatureCall(
+            fields: fields, members: completed.members, sharedWallet: sharedWallet, place: completed.place,
+            identified: try IdentifiedTransaction(
+                fields, replacing: expired, ofWallet: completed.members + sharedWallet))
     }
 
     // MARK: The answer
 
+    /// Some clients would read "Address" in place of the "address" that was checked.
+    private func declaredFields(of exchange: WalletClient.Exchange) throws -> WrittenJSON.Members {
+        try exchange.answer.read(exchange.call.declaration, from: client.gateway.address) { $0 }.written
+    }
+
+    private static func field(ofStatus status: Int) -> WrittenJSON.Members {
+        [(SignBatch.status.name, WrittenJSON(.number(status)))]
+    }
+
     /// One result of a batch, with only its declared fields.
     private func checked(
-        _ result: WalletClient.Exchange, asked request: Result<BatchRequest, RequestError>
-    ) async throws -> [UInt8] {
-        let status = [(SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(result.answer.status))))]
+        _ result: WalletClient.Exchange, asked request: Result<SignatureCall, RequestError>
+    ) throws -> [UInt8] {
+        let status = Self.field(ofStatus: result.answer.status)
         guard result.answer.status == 200 else {
             guard GatewayRefusal(result.answer) != nil else { throw SignerError.forged }
             return WrittenJSON.object(status + (try JSONBody(refusal: result.answer.body).written)).bytes
         }
         let sent = try request.get()
         try checkSignature(of: result, asked: sent.fields, ofWalletAt: sent.place)
-        let answer = try result.answer.read(result.call.declaration, from: client.gateway.address) { $0 }
-        do {
-            return WrittenJSON.object(status + answer.written + (try await record(sent.entry))).bytes
-        } catch let error as SignerError {
-            let refused = (SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(error.status))))
-            return WrittenJSON.object([refused] + (try error.body.node(named: "").object().written)).bytes
-        }
+        return WrittenJSON.object(status + (try declaredFields(of: result))).bytes
     }
 
     private func checkAddresses(of exchange: WalletClient.Exchange, asked fields: JSONBody) async throws {

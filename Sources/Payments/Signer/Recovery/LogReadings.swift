@@ -59,9 +59,9 @@ final class LogReadings: Sendable {
 
     let clock: any SignerClock
     let requests = AsyncStream.makeStream(of: (Request, Waiter).self)
+    let signingMarks = SigningMarks()
     private let state = Mutex(Status())
     private let isUnfenced = Atomic(false)
-    private let ownIDs = Mutex<[String: Int]>([:])
 
     init(clock: any SignerClock) { self.clock = clock }
 
@@ -102,23 +102,7 @@ final class LogReadings: Sendable {
 
     // MARK: The `sign` call
 
-    /// Marks an ID for as long as its call lasts. The log can show its signature before the journal has recorded it.
-    final class SigningMark: Sendable {
-        private let readings: LogReadings
-        private let id: String
-
-        init(_ id: PaymentID, in readings: LogReadings) {
-            self.readings = readings
-            self.id = id.text
-            readings.ownIDs.withLock { $0[id.text, default: 0] += 1 }
-        }
-
-        deinit {
-            readings.ownIDs.withLock { ids in ids[id] = ids[id].flatMap { $0 > 1 ? $0 - 1 : nil } }
-        }
-    }
-
-    func isSigning(_ id: PaymentID) -> Bool { ownIDs.withLock { $0[id.text] != nil } }
+    func isSigning(_ id: PaymentID) -> Bool { signingMarks.hidesSignature(withID: id) }
 }
 
 /// One address on one chain.

@@ -94,8 +94,9 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
         case .events:
             Self.get("/events", "events", "List payment events.", .object(ListedEvents.self), EventSelection.parameters)
         case .budgets: Self.get("/budgets", "budgets", "Show what the caller can still spend.", Self.budgetStatus)
-        case .wallet(let call): Self.forwarding(call.declaration, warns: call == .sign)
-        case .signBatch: Self.forwarding(SignBatch.call, warns: false)
+        case .wallet(.sign): Self.forwarding(WalletCalls.sign, with: SignRequest.fields)
+        case .wallet(let call): Self.forwarding(call.declaration, with: call.declaration.request)
+        case .signBatch: Self.forwarding(SignBatch.call, with: SignRequest.fieldsOfBatch)
         case .rpc:
             Self.post(
                 "/", "json_rpc", "Make a JSON-RPC call on the signer's first EVM chain.", [.pay], Self.rpcBody,
@@ -147,15 +148,12 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
             response: response)
     }
 
-    private static func forwarding(_ call: Call, warns: Bool) -> Declaration {
+    private static func forwarding(_ call: Call, with fields: Fields) -> Declaration {
         // Without the gateway's rule that a request must name a wallet.
         let request = Body.foreign {
-            ["type": "object", "properties": call.request.schema(.request).member("properties") ?? [:]]
+            ["type": "object", "properties": fields.schema(.request).member("properties") ?? [:]]
         }
-        let response = Body.foreign {
-            let schema = (call.answer.outerFields ?? .none).schema(.answer)
-            return warns ? ["allOf": [schema, SigningWarning.object.reference]] : schema
-        }
+        let response = Body.foreign { (call.answer.outerFields ?? .none).schema(.answer) }
         let name = call.path.split { "/-".contains($0) }.joined(separator: "_")
         return post(call.path, name, call.summary, [.pay], request, response)
     }

@@ -13,7 +13,7 @@ extension SignerError.Cause {
         case .nodeUnavailable: "The node failed. The status is 429 if it's rate limiting."
         case .nodeRefused: "The node refused the call."
         case .outcomeUnknown: "The payment may have been made."
-        case .idConflict: "The ID belongs to another payment."
+        case .idConflict: "The ID belongs to another payment or transaction."
         case .needsConfirmation, .insufficientFunds:
             "[A person must act](../guides/payment-problems.md). The status is 503 if it's temporary."
         case .addressInUse: "Another signer is sending from the address."

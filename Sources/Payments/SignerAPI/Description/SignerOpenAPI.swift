@@ -16,7 +16,7 @@ package enum SignerOpenAPI {
         var types: [any APIObject.Type] = []
         for case .object(let type) in bodies where !types.contains(where: { $0 == type }) { types.append(type) }
         types += [ReportedEvent.self, ScreeningQuestion.self, ErrorFields.self] as [any APIObject.Type]
-        return types.compactMap { $0.named } + [ScreeningAnswer.object, SigningWarning.object]
+        return types.compactMap { $0.named } + [ScreeningAnswer.object]
     }
 
     private static var document: JSONValue {

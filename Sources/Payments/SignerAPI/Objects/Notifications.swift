@@ -85,12 +85,3 @@ package enum ScreeningAnswer {
     /// For the OpenAPI document.
     package static let object = NamedObject(name: "Verdict", fields: Fields([decision, reason]))
 }
-
-/// What the signer adds to the gateway's response for `POST sign`.
-package enum SigningWarning {
-    /// The only added field.
-    package static let warning = Field(
-        "warning", Text().optional, "Present if a different transaction was already signed with this `payment_id`.")
-    /// For the OpenAPI document.
-    package static let object = NamedObject(name: "Warning", fields: Fields([warning]))
-}

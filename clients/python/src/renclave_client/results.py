@@ -126,8 +126,6 @@ class Signed(Result):
     transaction_id: str | None = None
     psbt: str | None = None
     hint: str | None = None
-    warning: str | None = None
-    """Set if the `payment_id` was signed before for another transaction. Sending both can pay twice."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -83,16 +83,17 @@ class Signer:
     def sign(
         self, chain: str, *, transaction: str | Mapping[str, Any] | None = None, message: str | bytes | None = None,
         typed_data: Mapping[str, Any] | None = None, path: str | None = None, note: str | None = None,
-        payment_id: str | None = None,
+        payment_id: str | None = None, replaces_expired: str | Mapping[str, Any] | None = None,
     ) -> Signed:
         """Sign one transaction, message or typed data. Nothing is sent to a chain.
 
-        Unlike the id of `pay`, `payment_id` doesn't stop a second payment. Check the result's `warning`.
+        A second transaction with the same `payment_id` raises `IdConflict` if both could be mined. If the first has
+        expired and was never mined, pass it as `replaces_expired`.
         """
         text = {"hex": bytes(message).hex()} if isinstance(message, bytes) else message
         return Signed.read(self.call(
             "sign", chain=chain, transaction=transaction, message=text, typed_data=typed_data, path=path, note=note,
-            payment_id=payment_id))
+            payment_id=payment_id, replaces_expired=replaces_expired))
 
     def budgets(self) -> list[Budget]:
         """The budgets of the signer's caller, and what they have left."""

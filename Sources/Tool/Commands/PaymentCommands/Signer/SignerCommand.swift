@@ -59,10 +59,7 @@ struct SignerCommand: ToolCommand {
     @Option(help: ArgumentHelp("How long a call waits if it needs approval.", valueName: "seconds"))
     var wait: UInt32 = 0
 
-    @Flag(
-        help: ArgumentHelp(
-            "Refuse eth_sendTransaction without a payment_id, which ethers and viem drop silently, and refuse to sign "
-                + "a payment_id for a second transaction."))
+    @Flag(help: "Refuse eth_sendTransaction without a payment_id, which ethers and viem drop silently.")
     var requireId = false
 
     @Option(

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Networks
+import Testing
+import TextFormats
+
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import Signer
+@testable import SignerAPI
+
+@Suite("An ID in the sign call")
+struct SignedIDTests {
+    private static func evm(nonce: Int, price: Int = 1) -> String {
+        let recipient = "0x" + String(repeating: "b2", count: 20)
+        return #"{"chainId":1,"nonce":\#(nonce),"to":"\#(recipient)","value":1,"gas":21000,"gasPrice":\#(price)}"#
+    }
+
+    /// A message with one signer and no instruction.
+    private static func solana(blockhash: UInt8) -> String {
+        let message: [[UInt8]] = [
+            [1, 0, 0, 1], Array(repeating: 7, count: 32), Array(repeating: blockhash, count: 32), [0],
+        ]
+        return "\"\(Base64.encode(Array(message.joined())))\""
+    }
+
+    private func transaction(
+        _ content: String, on chain: String, replacing expired: String? = nil
+    ) throws -> IdentifiedTransaction {
+        let body = #"{"chain":"\#(chain)","payment_id":"a","transaction":\#(content)}"#
+        let found = try IdentifiedTransaction(
+            JSONBody(Array(body.utf8), WalletCalls.sign.request),
+            replacing: expired.map { try JSONNode(body: Array($0.utf8)) }, ofWallet: [])
+        return try #require(found)
+    }
+
+    /// nil if it's refused.
+    private func admission(
+        of new: IdentifiedTransaction, after claims: [[UInt8]] = [], _ payment: Payment<UnreadChain>? = nil,
+        isOfSameAccount: Bool = true
+    ) -> IdentifiedTransaction.Admission? {
+        try? new.admission(after: claims, payment, isOfSameAccount: isOfSameAccount)
+    }
+
+    /// - Parameter content: nil for attempts from the audit log.
+    private func payment(inSlots slots: [Slot], content: [UInt8]? = nil) -> Payment<UnreadChain> {
+        let time = Moment(milliseconds: 0)
+        return Payment(
+            key: 1, id: "a", effect: [], created: time, summary: PaymentSummary(),
+            phase: .waiting(nil, continues: false), since: time,
+            attempts: slots.map { Attempt(slot: $0, transaction: content, isCancellation: false) })
+    }
+
+    @Test("on an EVM chain, a second transaction must have the nonce of the first")
+    func nonce() throws {
+        let first = try transaction(Self.evm(nonce: 0), on: "ethereum")
+        let bump = try transaction(Self.evm(nonce: 0, price: 2), on: "ethereum")
+        #expect(admission(of: first) == .first)
+        #expect(admission(of: bump, after: [first.claim]) == .sameClaim)
+        #expect(try admission(of: transaction(Self.evm(nonce: 1), on: "ethereum"), after: [first.claim]) == nil)
+    }
+
+    @Test("no EVM transaction counts as expired")
+    func neverExpires() {
+        #expect(throws: RequestError.self) {
+            try transaction(Self.evm(nonce: 1), on: "ethereum", replacing: Self.evm(nonce: 0))
+        }
+    }
+
+    @Test("only the last transaction can be replaced as expired, and never for a payment or a barred ID")
+    func expired() throws {
+        let first = try transaction(Self.solana(blockhash: 1), on: "solana")
+        let second = try transaction(Self.solana(blockhash: 2), on: "solana")
+        let rebuilt = try transaction(Self.solana(blockhash: 3), on: "solana", replacing: Self.solana(blockhash: 1))
+        #expect(admission(of: second, after: [first.claim]) == nil)
+        #expect(admission(of: rebuilt, after: [first.claim]) == .replacesExpired)
+        #expect(admission(of: rebuilt, after: [rebuilt.claim]) == .sameClaim)
+        #expect(admission(of: rebuilt, after: [second.claim]) == nil)
+        #expect(admission(of: rebuilt, after: [first.claim, [0]]) == nil)
+        #expect(admission(of: rebuilt, after: [first.claim], payment(inSlots: [])) == nil)
+        #expect(admission(of: rebuilt, payment(inSlots: [0])) == nil)
+    }
+
+    @Test("a payment's ID is signed only for the one nonce that the audit log shows for the same address")
+    func logged() throws {
+        let new = try transaction(Self.evm(nonce: 4), on: "ethereum")
+        #expect(admission(of: new, payment(inSlots: [4])) == .joinsLoggedPayment)
+        #expect(admission(of: new, payment(inSlots: [4]), isOfSameAccount: false) == nil)
+        #expect(admission(of: new, payment(inSlots: [4], content: [1])) == nil)
+        for slots: [Slot] in [[], [3], [3, 4]] { #expect(admission(of: new, payment(inSlots: slots)) == nil) }
+    }
+
+    @Test("a call learns that a reading has skipped a signature with its ID")
+    func marks() {
+        let (marks, one, other) = (SigningMarks(), PaymentID("one"), PaymentID("other"))
+        marks.begin(one)
+        marks.begin(other)
+        #expect(marks.hidesSignature(withID: one))
+        #expect(marks.end(one) && !marks.end(other))
+        #expect(!marks.hidesSignature(withID: one))
+    }
+}
