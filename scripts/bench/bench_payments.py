@@ -50,6 +50,9 @@ class Sender:
 
     @contextlib.contextmanager
     def running(self, *options: str) -> Iterator[None]:
+        # All payments are equal. Earlier releases allow that without an option.
+        if (allowing := "--allow-equal-transfers") in self.payouts.trial.run("", "renclave signer --help").stdout:
+            options += (allowing,)
         with running_signer(self.payouts.trial, self.payouts.instance.url, "--type", "hot", "--data", "0", "--caller",
                             "payouts.pem", "--node", self.node.url, *options,
                             RENCLAVE_SIGNER_STATE=str(self.state)) as self.signer, self.node.mining(BLOCK_SECONDS):

@@ -135,6 +135,7 @@ class Payer:
     def __init__(self, office, folder, stack, database=None, has_real_timers=False):
         """`database` is the URL of a journal in PostgreSQL."""
         self.time, self.has_real_timers = SteppedTime(), has_real_timers
+        self.usual_options = ["--allow-equal-transfers"]  # most payments without an ID are equal
         self.office, self.state, self._stack, self.database = office, folder / "state", stack, database
         self.node = stack.enter_context(GethNode().running())
         self.gateway = stack.enter_context(WatchedGateway(office.instance).running())
@@ -146,7 +147,7 @@ class Payer:
     def another_signer(self, *options, **settings):
         return self._stack.enter_context(running_signer(
             self.office.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
-            "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
+            "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *self.usual_options, *options,
             time=None if self.has_real_timers else self.time,
             **{"RENCLAVE_SIGNER_STATE": self.database or str(self.state)} | settings))
 

@@ -41,7 +41,8 @@ class KeyPayer(Payer):
     def another_signer(self, *options, **settings):
         return self._stack.enter_context(running_signer(
             self.office.trial, self.gateway.url, self.wallet["file"], "--caller", "payouts.pem", "--node",
-            self.node.url, "--resend-after", "0", "--state", str(self.state), *options, **settings))
+            self.node.url, "--resend-after", "0", "--state", str(self.state), *self.usual_options, *options,
+            **settings))
 
     def fund(self):
         self.node.set_balance(SENDER, FUNDS)

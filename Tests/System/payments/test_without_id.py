@@ -5,8 +5,24 @@
 import contextlib
 import json
 
+import pytest
 from evm_chain import GWEI, decoded
 from payer import ANN, LARGE, MAX_FEE
+
+
+@pytest.mark.both_stores
+def test_by_default_a_transfer_that_equals_a_recent_one_is_refused_also_once_that_is_final(payer):
+    payer.usual_options = []
+    first = payer.start().pay()
+    payer.pay(value=2)
+    payer.settle()
+    payer.until("it is final", lambda: payer.payment(first)["final"])
+    refusal = payer.refusal()
+    assert (refusal["reason"], refusal["transaction_id"]) == ("equal_transfer", first)
+    assert "--allow-equal-transfers" in refusal["error"]
+    payer.pay("on purpose")
+    payer.pay(value=3)
+    assert payer.paid() == [1, 2, 1, 3]
 
 
 def test_a_hash_that_never_reached_its_client_answers_one_equal_request(payer):

@@ -41,7 +41,7 @@ class Bench(Office):
         """With a new derived wallet, whose first address is `address`. Its timers run when `time` is stepped."""
         wallet, time = ("--type", "hot", "--data", f"wallet {next(self._wallets)}"), SteppedTime()
         with running_signer(self.trial, gateway or self.instance.url, "--caller", "payouts.pem", *arguments, *wallet,
-                            time=time, **settings) as signer:
+                            "--allow-equal-transfers", time=time, **settings) as signer:
             signer.time = time
             signer.source = {"seed_type": "hot", "seed_data": wallet[-1]}
             signer.address = signer.result("eth_accounts")[0]

@@ -14,7 +14,9 @@ from payer import ETHER, Payer, PayoutOffice, raising
 
 def new_payer(trial, folder, stack, database=None):
     instance = stack.enter_context(trial.unlocked("paying", AUDIT_FILE=str(trial.folder / "paying.jsonl")))
-    return Payer(PayoutOffice(Members(trial, instance), instance), folder, stack, database, has_real_timers=True)
+    payer = Payer(PayoutOffice(Members(trial, instance), instance), folder, stack, database, has_real_timers=True)
+    payer.usual_options = []  # a released signer doesn't know them
+    return payer
 
 
 @pytest.mark.parametrize("released_part", ["signer", "tool"])

@@ -123,7 +123,7 @@ export class NodeRefused extends RenclaveError {
 
 /** The id belongs to a payment with another chain, sender, recipient or amount. */
 export class IdConflict extends RenclaveError {
-  static override readonly reasons = ["id_conflict"];
+  static override readonly reasons = ["id_conflict", "equal_transfer"];
   override readonly name = "IdConflict";
   override readonly nextStep =
     "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace " +

@@ -82,6 +82,8 @@ package struct EVMFamily: ChainFamily {
 
     package func isCancellation(_ transfer: EVMTransfer) -> Bool { transfer.template.cancels(for: address) }
 
+    package static func isPlainTransfer(_ transfer: EVMTransfer) -> Bool { transfer.template.isPlainTransfer }
+
     mutating func forgetChain() {
         absences = [:]
         nextLookups = [:]

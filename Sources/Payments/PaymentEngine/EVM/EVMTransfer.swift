@@ -149,6 +149,12 @@ extension EthereumTransaction {
         to == sender && value == .zero && data.isEmpty && extra == .none
     }
 
+    /// Whether it pays the coin, or calls a token's `transfer`. Some libraries append bytes to that call.
+    var isPlainTransfer: Bool {
+        guard to != nil, extra == .none else { return false }
+        return data.isEmpty ? value != .zero : data.starts(with: TokenTransfer.selector)
+    }
+
     /// Who gets what, without the names and symbols of the rules.
     package var summary: PaymentSummary {
         if let transfer = tokenTransfer {

@@ -41,6 +41,8 @@ package protocol ChainFamily: ChainTypes {
     static func id(ofUnsigned transaction: Transaction) -> TransactionID?
     /// Whether it only cancels another transaction.
     func isCancellation(_ transfer: Transfer) -> Bool
+    /// Whether it pays the coin, or calls a token's `transfer`.
+    static func isPlainTransfer(_ transfer: Transfer) -> Bool
     /// - Parameter goal: nil to ask only about the account.
     mutating func quoteRequest(for goal: Goal<Self>?, in book: Book<Self>, at now: Moment) -> QuoteRequest
     /// - Returns: what the quote reveals about open slots.

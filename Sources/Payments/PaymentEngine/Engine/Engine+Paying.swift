@@ -17,7 +17,8 @@ extension Engine {
         from call: CallID
     ) {
         if let earlier { lookUp(earlier) }
-        let earlier = earlier.flatMap { book[$0.key] }
+        // Such an order is not that payment, but the book now has it for `nextStep` to compare.
+        let earlier = order.variant.repeatLooksLikeNewPayment ? nil : earlier.flatMap { book[$0.key] }
         // A client repeats a payment after it has funded the wallet, for example.
         if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
         if let earlier, let result = result(ofRepeating: earlier, with: order) { return reply(result, to: call) }

@@ -8,9 +8,14 @@ package import TextFormats
 
 /// The settings that decide what the engine does.
 package struct EngineSettings: Sendable {
+    /// For so long after its signature, a paid transfer makes the signer refuse an equal one without an ID.
+    package static let periodOfEqualTransfers = Duration.seconds(24 * 3600)
+
     /// The name under which the signer calls the enclave.
     var caller = ""
     var requiresID = false
+    /// Whether a transfer without an ID or a slot may equal a recent one.
+    package var allowsEqualTransfers = false
     /// Whether the fee of a transaction that is not mined is raised, even if its price seems high enough.
     var bumps = false
     package var resendAfter = Duration.seconds(10)
@@ -182,7 +187,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
     private mutating func accept(_ request: EngineRequest<Family>, from call: CallID) {
         switch request {
         case .pay(let order, let earlier, let retry):
-            submit(ClassifiedOrder(fromClient: order), after: earlier, retry, from: call)
+            submit(ClassifiedOrder(fromClient: order, settings), after: earlier, retry, from: call)
         case .cancel(let payment):
             lookUp(payment)
             enqueue(.cancel(payment.key), from: call)

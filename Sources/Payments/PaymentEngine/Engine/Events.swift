@@ -38,7 +38,8 @@ package enum Event<Family: ChainFamily>: Sendable {
 
 /// What a client wants. A payment in it is the journal's present row, because the engine forgets those that have ended.
 package enum EngineRequest<Family: ChainFamily>: Sendable {
-    /// - Parameter earlier: the payment with its id. Without an id, the equal one that is final in the slot it names.
+    /// - Parameter earlier: the payment with its id. Without an id, the equal one that is final in the slot it names,
+    ///   or if it names none, the last equal one that is paid and final.
     case pay(Order<Family>, earlier: Payment<Family>?, Retry)
     case cancel(Payment<Family>)
     /// Fails with the error that a new id would get.

@@ -164,7 +164,9 @@ struct Job<Family: ChainFamily>: Sendable {
 
     func concerns(_ payment: Payment<Family>) -> Bool {
         switch task {
-        case .pay(let order, _): key == payment.key || order.variant.hasID && order.terms.id == payment.id
+        case .pay(let order, _):
+            key == payment.key || order.variant.hasID && order.terms.id == payment.id
+                || order.mustBeUnique && order.terms.effect == payment.effect
         case .bump(let key, _), .cancel(let key): key == payment.key
         case .check, .compareWithChain, .confirm: false
         }

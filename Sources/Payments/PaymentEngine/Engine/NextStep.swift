@@ -88,6 +88,7 @@ extension Engine {
         if !order.variant.hasID, settings.requiresID, !family.isCancellation(order.terms.transfer) {
             return .fail(.idRequired)
         }
+        if let refusal = refusalOfEqualTransfer(order) { return .reply(.failure(refusal)) }
         if let rejection = (earlier ?? blankPayment(for: order)).rejection(repeatedBy: order.terms) {
             return .reject(rejection)
         }
@@ -124,7 +125,8 @@ extension Engine {
     // MARK: Without an ID
 
     // A repeat then looks like a second, equal payment. It counts as a repeat only if its client has a reason to
-    // repeat: the client has missed the response, or the node has dropped the transaction.
+    // repeat: the client has missed the response, or the node has dropped the transaction. Otherwise, an equal transfer
+    // is refused, because a library may have dropped its ID, and any other call is a payment of its own.
 
     /// nil if the order is a payment of its own.
     private func repeatWithoutID(
@@ -141,6 +143,19 @@ extension Engine {
         let result: Result<Reply, SignerError> =
             isFresh && twin.canAnswerRepeat ? .success(.transaction(first)) : .failure(.mayBeRepeat(of: twin, first))
         return .reply(result, delivering: twin.key)
+    }
+
+    /// nil unless the order must be unique, and an equal payment, with or without an ID, is paid or still can be.
+    private func refusalOfEqualTransfer(_ order: ClassifiedOrder<Family>) -> SignerError? {
+        guard order.mustBeUnique else { return nil }
+        let equal = book.payments.values.filter { $0.effect == order.terms.effect }
+        for payment in equal.sorted(by: { $0.key > $1.key }) {
+            let isRecent = !now.hasReached(payment.signingTime.adding(EngineSettings.periodOfEqualTransfers))
+            if let transaction = payment.transactionThatMayPay(isRecent: isRecent) {
+                return .equalTransfer(to: payment, transaction)
+            }
+        }
+        return nil
     }
 
     /// The client may have missed its transaction at the node before the signer has.
@@ -224,6 +239,25 @@ extension Engine {
 }
 
 extension Payment {
+    /// A payment that only the audit log has shown was created at its signature.
+    fileprivate var signingTime: Moment { caller == nil ? created : since }
+
+    /// One that can still be mined counts at any age. A client without an ID can't wait for finality, so a revert or
+    /// another transaction in the slot counts from its first block.
+    fileprivate func transactionThatMayPay(isRecent: Bool) -> TransactionID? {
+        attempts.last { attempt in
+            // Without an ID, a repeat takes the slot of a signature that never reached the signer.
+            let isSigned = attempt.isSent || id != nil && attempt.id != nil
+            guard !attempt.isCancellation else { return false }
+            switch attempt.status {
+            case .open: return isSigned
+            case .unexplained: return isSigned && isRecent
+            case .mined, .final: return isRecent && [.paid, .unverified].contains(attempt.receipt?.result)
+            case .expired, .unprovable, .abandoned, .unchecked: return false
+            }
+        }?.id
+    }
+
     /// A transaction that can never be mined must not pass for success.
     fileprivate var canAnswerRepeat: Bool {
         switch state {

@@ -10,10 +10,15 @@ import TextFormats
 struct ClassifiedOrder<Family: ChainFamily>: Sendable {
     let terms: Order<Family>
     let variant: OrderVariant
+    /// Whether it's refused if it equals a recent payment.
+    private(set) var mustBeUnique = false
 
     /// For an order that a client has just sent.
-    init(fromClient terms: Order<Family>) {
+    init(fromClient terms: Order<Family>, _ settings: EngineSettings) {
         self.init(terms, terms.continues ? .handedToSigner : .repeatedByClient)
+        mustBeUnique =
+            variant.repeatLooksLikeNewPayment && !settings.allowsEqualTransfers
+            && Family.isPlainTransfer(terms.transfer)
     }
 
     /// For the signer's own retry of a waiting payment.

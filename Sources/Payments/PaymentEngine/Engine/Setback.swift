@@ -240,8 +240,23 @@ extension SignerError {
                 + "sent this time.",
             hint: """
                 if this was a retry, track that transaction instead; if you do mean to make an additional payment, \
-                send the request again
+                give it a payment_id
                 """, transaction: id)
+    }
+
+    /// Libraries show only the sentence, so that has the ways out.
+    static func equalTransfer(to payment: Payment<some ChainTypes>, _ transaction: TransactionID) -> SignerError {
+        let name = payment.id.map { " with the ID \($0.quoted)" } ?? ""
+        return SignerError(
+            .equalTransfer,
+            """
+            An equal transfer\(name) already has transaction 0x\(Hex.encode(transaction)), and its state is \
+            "\(payment.state.name.rawValue)". Nothing was sent this time. If this was a retry, track that transaction. \
+            To pay again, give the transfer a new payment_id or a nonce, or start the signer with \
+            --allow-equal-transfers.
+            """,
+            hint: "ethers and viem drop payment_id from sendTransaction; see docs/guides/payments.md",
+            transaction: transaction)
     }
 
     /// - Parameter account: such as "0x… on chain 1".

@@ -61,6 +61,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func isCancellation(_ transfer: Transfer) -> Bool { false }
 
+    package static func isPlainTransfer(_ transfer: Transfer) -> Bool { true }
+
     // MARK: Building an attempt
 
     /// Only a new payment needs terms, because nothing can replace a transaction.

@@ -4,7 +4,7 @@
 import Contract
 package import PaymentEngine
 package import SignerAPI
-import TextFormats
+package import TextFormats
 
 /// A payment with its place in the journal.
 package struct JournalEntry<Chain: StoredChain>: Sendable {
@@ -88,6 +88,24 @@ extension Records {
                 WHERE account = ? AND slot = ? AND status = 'final' AND hash = mined_hash)
             """, account, slot)
         return found.first
+    }
+
+    /// The last payment with this effect that is paid and final, unless it was signed long before that time.
+    ///
+    /// The index by effect has only payments with an ID. So this goes down the nonces, and ends at the first payment
+    /// that is equal or too old.
+    package func lastPaid<Chain: StoredChain>(
+        withEffect effect: [UInt8], of account: Int64, below slot: Slot, since time: Moment
+    ) throws -> Payment<Chain>? {
+        let found: [JournalEntry<Chain>] = try entries(
+            """
+            WHERE effect = ?1 AND number = (SELECT payment FROM attempts INDEXED BY final_attempts
+                WHERE account = ?2 AND slot < ?3 AND status = 'final' AND hash = mined_hash AND EXISTS (
+                    SELECT 1 FROM payments WHERE number = payment
+                    AND (since_ms < ?4 OR effect = ?1 AND result IN ('paid', 'unverified')))
+                ORDER BY slot DESC LIMIT 1)
+            """, effect, account, slot, time)
+        return found.first?.payment
     }
 
     /// The ids of the payments that move the same, and are paid, still can be, or were rejected by a person.

@@ -6,6 +6,7 @@ import Contract
 import Intent
 import LocalServer
 import NodeAccess
+import NodeCache
 import PaymentEngine
 import PaymentJournal
 import SignerAPI
@@ -87,8 +88,17 @@ struct TransactionSender: Sendable {
         if let id = given.id {
             return try await chain.request(given.order, withID: id, from: given.payer, retry, for: client).reply
         }
+        let (options, now) = (chain.context.options, chain.context.clock.now)
+        let comparesEqual = given.order.transfer.nonce == nil && !options.allowsEqualTransfers
+        let start = now.adding(.zero - EngineSettings.periodOfEqualTransfers)
         return try await chain.ask(given.payer, for: client) { records, account, ledger in
-            .pay(given.order, earlier: try records.finalPayment(repeatedBy: given.order, account, ledger), retry)
+            guard comparesEqual else {
+                let repeated = try records.finalPayment(repeatedBy: given.order, account, ledger)
+                return .pay(given.order, earlier: repeated, retry)
+            }
+            let equal: Payment<EVMFamily>? = try records.lastPaid(
+                withEffect: given.order.effect, of: account.number, below: ledger.finalCount, since: start)
+            return .pay(given.order, earlier: equal, retry)
         }
     }
 

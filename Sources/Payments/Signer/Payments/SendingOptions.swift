@@ -14,6 +14,8 @@ package struct SendingOptions: Sendable {
     package var rulesDirectory: String?
     /// Whether a new payment without an id is refused.
     package var requiresID = false
+    /// Whether a transfer without an ID or a nonce may equal a recent one.
+    package var allowsEqualTransfers = false
     /// Whether the prices of a transaction that is not mined are raised.
     package var bumps = false
     package var resendAfter = EngineSettings().resendAfter
@@ -39,10 +41,12 @@ package struct SendingOptions: Sendable {
 
     /// - Parameter transactionsExpire: then there is only a minute to deliver one, and no way to bump it.
     func engineSettings(caller: String, transactionsExpire: Bool) -> EngineSettings {
-        EngineSettings(
+        var settings = EngineSettings(
             caller: caller, requiresID: requiresID, bumps: bumps && !transactionsExpire,
             resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
             stuckAfter: stuckAfter, screens: screening != nil)
+        settings.allowsEqualTransfers = allowsEqualTransfers
+        return settings
     }
 }
 

@@ -14,6 +14,7 @@ extension SignerError.Cause {
         case .nodeRefused: "The node refused the call."
         case .outcomeUnknown: "The payment may have been made."
         case .idConflict: "The ID belongs to another payment or transaction."
+        case .equalTransfer: "A transfer [without an ID](json-rpc.md#without-an-id) equals a recent one."
         case .needsConfirmation, .insufficientFunds:
             "[A person must act](../guides/payment-problems.md). The status is 503 if it's temporary."
         case .addressInUse: "Another signer is sending from the address."

@@ -28,6 +28,8 @@ package struct SignerError: Error, Sendable {
         /// The node may have the transaction.
         case outcomeUnknown = "outcome_unknown"
         case idConflict = "id_conflict"
+        /// A transfer without an ID equals a recent one.
+        case equalTransfer = "equal_transfer"
         case needsConfirmation = "needs_confirmation"
         case addressInUse = "address_in_use"
         case journalRequired = "journal_required"
@@ -51,7 +53,7 @@ package struct SignerError: Error, Sendable {
             switch self {
             case .unknownAccount, .unknownPayment: 404
             case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed,
-                .cannotCancel, .unknownCursor:
+                .cannotCancel, .unknownCursor, .equalTransfer:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
             case .journalUnavailable, .noncePending, .feeTooHigh, .screeningPending: 503

@@ -29,14 +29,15 @@ final class EVMSigner: ScriptedSigner<SimulatedEVM> {
     var finality: Int64 = 3
     private let options: EVMFamily.Settings
 
-    /// The parameters are the signer's options.
+    /// The parameters are the signer's options. Most tests send equal transfers, so it allows those by default.
     init(
         bumps: Bool = false, maxFee: String? = nil, confirmations: Int64? = nil,
-        stuckAfter: Duration = EngineSettings().stuckAfter
+        stuckAfter: Duration = EngineSettings().stuckAfter, allowsEqualTransfers: Bool = true
     ) async throws {
         options = EVMFamily.Settings(
             nodes: ["node"], confirmations: confirmations, stuckAfter: stuckAfter, maxFee: maxFee.flatMap(FeeCap.init))
         try super.init(settings: EngineSettings(caller: "payouts", bumps: bumps, stuckAfter: stuckAfter))
+        settings.allowsEqualTransfers = allowsEqualTransfers
         chain.tip.suggested = gwei
         setBaseFee(gwei)
         try await start()

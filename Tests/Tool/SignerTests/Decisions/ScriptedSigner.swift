@@ -192,7 +192,15 @@ class ScriptedSigner<World: SimulatedWorld> {
     /// Doesn't wait for the reply. The call is old enough not to wait for a lower nonce to arrive.
     func begin(_ order: Order<Family>) throws -> CallID {
         let earlier: JournalEntry<Family>? = try order.id.flatMap { try records.entry(withID: PaymentID($0)) }
-        return try begin(request: .pay(order, earlier: earlier?.payment, .init(age: .seconds(1))))
+        let known = try earlier?.payment ?? lastPaid(equalTo: order)
+        return try begin(request: .pay(order, earlier: known, .init(age: .seconds(1))))
+    }
+
+    private func lastPaid(equalTo order: Order<Family>) throws -> Payment<Family>? {
+        guard order.id == nil, Family.slot(namedIn: order.transfer) == nil, let row = try records.accounts().first
+        else { return nil }
+        let start = now.adding(.zero - EngineSettings.periodOfEqualTransfers)
+        return try records.lastPaid(withEffect: order.effect, of: row.number, below: 1 << 32, since: start)
     }
 
     private func begin(request: EngineRequest<Family>) throws -> CallID {

@@ -11,7 +11,7 @@ import TextFormats
 
 @Suite("A payment without an ID")
 struct WithoutIDTests {
-    @Test("equal requests whose hashes arrived are separate payments")
+    @Test("with the option, equal requests whose hashes arrived are separate payments")
     func separate() async throws {
         let signer = try await EVMSigner()
         let hashes: Set = try await [signer.pay(), signer.pay(), signer.pay()]

@@ -135,7 +135,7 @@ class IdConflict(RenclaveError):
         "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace "
         "one that is paid, pending or rejected by a person."
     )
-    reasons = ("id_conflict",)
+    reasons = ("id_conflict", "equal_transfer")
 
 
 class PaymentClosed(RenclaveError):

@@ -62,6 +62,12 @@ struct SignerCommand: ToolCommand {
     @Flag(help: "Refuse eth_sendTransaction without a payment_id, which ethers and viem drop silently.")
     var requireId = false
 
+    @Flag(
+        help: ArgumentHelp(
+            "Send a transfer without a payment_id or a nonce even if it equals one from the last 24 hours. A retry "
+                + "then pays twice."))
+    var allowEqualTransfers = false
+
     @Option(
         help: ArgumentHelp(
             "Post each payment update to this URL. (default: \(Self.webhookVariable))", valueName: "url"))
@@ -141,6 +147,7 @@ struct SignerCommand: ToolCommand {
                 """)
         }
         options.sending.requiresID = requireId
+        options.sending.allowsEqualTransfers = allowEqualTransfers
         try addWebhookAndScreening(to: &options, with: &reloader, in: session)
         options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }
         guard lowBalance.isEmpty || !options.chains.isEmpty else {
