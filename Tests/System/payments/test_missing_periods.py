@@ -10,7 +10,7 @@ import shutil
 import sqlite3
 
 import pytest
-from evm_chain import CHAIN_ID, GWEI
+from evm_chain import CHAIN_ID, GWEI, decoded
 from fleet_faults import after, log_of, rotate
 from instances import ROOT
 from payer import ANN, Payer, PayoutOffice
@@ -126,3 +126,13 @@ def test_a_transaction_that_a_program_signed_earlier_explains_the_nonce_that_it_
     payer.node.mine(foreign)
     payer.settle()
     assert payer.reaches("invoice", "replaced") and payer.pay("next", 2)
+
+
+def test_a_payment_is_signed_again_if_the_sign_call_takes_its_nonce_for_another_id(payer):
+    payer.start().order("row", "0.1 ETH")
+    transaction = {"chainId": CHAIN_ID, "nonce": 0, "to": ANN, "value": "5", "gas": 21000, "gasPrice": 50 * GWEI}
+    signed = payer.signer.ask("sign", {"chain": "ethereum", "transaction": transaction, "payment_id": "other"})[1]
+    payer.node.mine(decoded(signed["signed_transaction"]))
+    with payer.mining():
+        payer.reaches("row", "mined")
+    assert payer.paid() == [5, 10**17]

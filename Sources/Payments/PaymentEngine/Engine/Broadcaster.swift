@@ -67,6 +67,12 @@ struct Broadcaster: Sendable {
         if case .refused(_, higherFeeHelps: true) = entries[slot]?.delivery { true } else { false }
     }
 
+    /// Whether the node has refused it because its pool has another transaction in the slot.
+    func isRefusedAsReplacement(_ slot: Slot) -> Bool {
+        guard case .refused(let error, _) = entries[slot]?.delivery else { return false }
+        return error.nodeRejection == .replacementUnderpriced
+    }
+
     /// nil if nothing is known.
     func trouble(in slot: Slot) -> Trouble? {
         let entry = entries[slot]

@@ -104,6 +104,9 @@ extension Engine {
         let goal = Goal.pay(order.terms, earlier: earlier, age: retry.age)
         guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
         job.importCountOfDraft = importCount
+        if order.variant.hasID, recoverSignCalls(in: draft.slot) {
+            return try build(order, retry, from: quote, clearance)
+        }
         while draft.refusedFees < clearance?.refusedFees ?? 0, let cheaper = draft.cheaper { draft = cheaper }
         if order.variant.hasID, isLeftToOtherJournal(draft.slot) { throw .slotTaken }
         if retry.awaitsApprovals, order.variant.isFromClient, let earlier, earlier.maxFee == nil {

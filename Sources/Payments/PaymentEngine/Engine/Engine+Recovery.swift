@@ -20,6 +20,8 @@ package struct RecoveredPayment<Chain: ChainTypes>: Sendable {
     package var earlier: Payment<Chain>?
     /// Whether no node is asked about it until someone needs its outcome.
     package var isOld = false
+    /// Whether it has no ID only because the `sign` call keeps that.
+    package var isOfSignCall = false
 
     package init(
         id: String?, note: String?, effect: [UInt8], transfer: Chain.Transfer?, summary: PaymentSummary,
@@ -79,7 +81,7 @@ extension Engine {
         loggedRivals.removeAll(where: isRival)
     }
 
-    private mutating func recover(_ recovered: RecoveredPayment<Family>) {
+    mutating func recover(_ recovered: RecoveredPayment<Family>) {
         if let earlier = recovered.earlier { book.adopt(earlier) }
         var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
         let staysUnchecked =
@@ -130,10 +132,11 @@ extension Engine {
     }
 
     private mutating func newPayment(_ recovered: RecoveredPayment<Family>) -> Payment<Family> {
-        Payment(
+        let unnamed = PaymentPhase.rejected(recovered.isOfSignCall ? .ofSignCall : .onlyLogged)
+        return Payment(
             key: book.newKey(), id: recovered.id, effect: recovered.effect, created: recovered.created,
             note: recovered.note, summary: recovered.summary, transfer: recovered.transfer,
-            phase: recovered.id == nil ? .rejected(.onlyLogged) : .waiting(.onlyLogged, continues: false), since: now)
+            phase: recovered.id == nil ? unnamed : .waiting(.onlyLogged, continues: false), since: now)
     }
 }
 

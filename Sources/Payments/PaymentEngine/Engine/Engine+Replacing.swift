@@ -39,6 +39,7 @@ extension Engine {
         guard let payment = book[key], book.unmined.contains(slot), book.occupants(of: slot).last?.key == key else {
             return finish(.success(.recorded))
         }
+        guard !wouldOutbidOtherJournal(payment, in: slot) else { return leavePrice(in: slot) }
         guard settings.bumps else { return try reprice(payment, in: slot) }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
         broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
@@ -51,7 +52,8 @@ extension Engine {
     }
 
     private mutating func reprice(_ payment: Payment<Family>, in slot: Slot) throws(SignerError) {
-        let isRefused = broadcaster.isRefusedAsTooLow(slot)
+        // If the pool has another journal's transaction for the same payment, either one will do.
+        let isRefused = broadcaster.isRefusedAsTooLow(slot) && !isPooledByOtherJournal(slot)
         broadcaster.postponeBump(in: slot, by: isRefused ? settings.resendAfter : settings.bumpAfter, at: now)
         // A person wants it cancelled, so it must not become likelier to be mined.
         let awaitsCancellation = payment.attempts.last?.isCancellation == true && payment.refusal?.request != nil

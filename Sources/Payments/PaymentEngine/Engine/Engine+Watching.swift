@@ -92,9 +92,14 @@ extension Engine {
         watch.noteActivity(at: now)
         for finding in findings {
             broadcaster.forget(finding.slot)
+            var losers: Set<PaymentKey> = []
+            if case .final(let receipt) = finding.status {
+                losers = payments(losing: finding.slot, to: receipt.transaction)
+            }
             for var payment in book.payments(in: finding.slot) {
                 let continuedBefore = payment.continues(as: settings.caller)
                 payment.record(finding, at: now)
+                if losers.contains(payment.key) { payment.waitAgain(isRestored: isRestored, at: now) }
                 book.save(payment)
                 if !continuedBefore, payment.continues(as: settings.caller) { schedule.resume(payment, at: now) }
             }

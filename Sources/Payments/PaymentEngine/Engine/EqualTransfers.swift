@@ -24,7 +24,8 @@ extension Book {
         guard order.id != nil else { return 0 }
         let signed = occupants(of: slot)
         let hasEqual = signed.contains { occupant in
-            guard !occupant.attempt.isSent, let other = self[occupant.key], other.id != nil, other.key != earlier?.key
+            guard !occupant.attempt.isSent, let other = self[occupant.key], other.isSignedForID,
+                other.key != earlier?.key
             else { return false }
             return other.effect == order.effect || other.effect.isEmpty
         }

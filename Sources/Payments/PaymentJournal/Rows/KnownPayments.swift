@@ -40,6 +40,9 @@ package struct KnownPayments: Sendable {
         return payments[id]?.attempts.contains { $0.transaction == transaction } == true
     }
 
+    /// Whether a payment has the ID.
+    package func has(_ id: String) -> Bool { payments[id] != nil }
+
     /// Whether it is mined and final.
     package func isPaid(_ id: String) -> Bool { payments[id].map { $0.state == .mined && !$0.isOpen } ?? false }
 

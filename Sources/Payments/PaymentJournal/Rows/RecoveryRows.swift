@@ -20,6 +20,8 @@ package struct LoggedSignature<Chain: ChainTypes>: Sendable {
     let summary: PaymentSummary
     /// See ``RecoveredPayment/isOld``.
     package var isOld = false
+    /// See ``RecoveredPayment/isOfSignCall``.
+    package var isOfSignCall = false
 
     package init(
         id: String?, note: String?, time: Moment, slot: Slot?, transaction: TransactionID, isCancellation: Bool,
@@ -137,6 +139,7 @@ extension RecoveredPayment {
             transfer: signature.transfer, summary: signature.summary,
             created: signature.time, attempts: attempts, earlier: earlier)
         isOld = signature.isOld
+        isOfSignCall = signature.isOfSignCall
     }
 
     /// - Returns: false if the signature has this ID, but pays something else. The ID is then never signed again.

@@ -214,6 +214,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
                 isCancellation: each.isCancellation, effect: terms?.effect, transfer: terms?.transfer,
                 summary: each.summary)
             signature.isOld = lastOld?.hasReached(each.time) == true
+            signature.isOfSignCall = each.isOfSignCall
             return signature
         }
         let conflicts = Conflicts()

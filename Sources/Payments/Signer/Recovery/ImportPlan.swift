@@ -88,6 +88,8 @@ extension Records {
             if let id = signature.id.map({ PaymentID($0) }), try isSigning(id) || hasSigned(id) {
                 guard signature.nonce != nil else { continue }
                 signature.id = nil
+                // A payment with the same ID must not take this transaction for another ID's.
+                signature.isOfSignCall = !known.has(id.text)
             }
             rest.signatures.append(signature)
         }

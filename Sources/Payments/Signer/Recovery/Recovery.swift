@@ -22,6 +22,7 @@ struct ImportedSignature: Sendable {
     let nonce: Slot?
     let transaction: TransactionID
     let isCancellation: Bool
+    let isOfSignCall: Bool
     /// nil unless it is a plain payment.
     let transfer: LoggedTransfer?
     let summary: PaymentSummary
@@ -50,6 +51,7 @@ struct ImportedSignature: Sendable {
         time = Moment(milliseconds: logged.time)
         nonce = chain.evmID == nil ? nil : logged.slot
         isCancellation = logged.isCancellation
+        isOfSignCall = logged.isOfSignCall
         summary = PaymentSummary(recipient: logged.to, name: logged.recipientName, amount: logged.amount)
         transfer = try logged.units.map { units in
             try LoggedTransfer(

@@ -97,6 +97,8 @@ package struct RecoveredSignature: APIObject, Equatable {
     package var amount: String?
     package var units: Amount?
     package var token: String?
+    /// Set by the signer when it removes an ID that its `sign` call keeps. It's neither sent nor stored.
+    package var isOfSignCall = false
 
     package static let members: [Member<Self>] = [
         Member(\.chainID, "chain_id", Text(), "The chain ID for an EVM chain, or the name for any other chain."),

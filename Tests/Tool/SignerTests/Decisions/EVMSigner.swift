@@ -8,6 +8,7 @@ import Testing
 import TextFormats
 
 @testable import PaymentEngine
+@testable import PaymentJournal
 @testable import SignerAPI
 
 let gwei: UInt64 = 1_000_000_000
@@ -109,6 +110,19 @@ final class EVMSigner: ScriptedSigner<SimulatedEVM> {
         let reason = try await refusal(id, fields).reason
         try #require(reason == "not_permitted" && gateway.signed.count == 1)
         gateway.lie = nil
+    }
+
+    /// Another journal has a payment of 77 signed with the nonce 0, and the signer imports it from the audit log.
+    func importRival(_ id: String?, isOfSignCall: Bool = false) throws -> ChainTransaction {
+        let rival = ChainTransaction(
+            id: Array(repeating: 7, count: 32), amount: 77, isToken: false, price: 4 * gwei, tip: gwei)
+        chain.noteSignature(of: rival)
+        var signature = LoggedSignature<EVMFamily>(
+            id: id, note: nil, time: now, slot: 0, transaction: rival.id, isCancellation: false, effect: nil,
+            transfer: nil, summary: PaymentSummary())
+        signature.isOfSignCall = isOfSignCall
+        try recover(signature)
+        return rival
     }
 
     /// Stops after the node has taken a new payment without an ID, and before the engine has the node's response.

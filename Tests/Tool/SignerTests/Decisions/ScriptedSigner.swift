@@ -11,7 +11,7 @@ import TextFormats
 @testable import SignerAPI
 
 /// The real engine and journal on a simulated chain, for one decision. Unlike in a ``Script``, a test gets the engine's
-/// replies, and can stop between any two of its actions. The audit log never has news.
+/// replies, and can stop between any two of its actions. It never reads the audit log.
 class ScriptedSigner<World: SimulatedWorld> {
     typealias Family = World.Family
 
@@ -30,6 +30,7 @@ class ScriptedSigner<World: SimulatedWorld> {
     /// Each state that a payment has entered, by its ID.
     private(set) var states: [String: [StateName]] = [:]
     private let records: Records
+    private var account: Int64 = 0
     private var writer = AccountWriter(account: 0)
     private var messages: [Message] = []
     private var replies: [CallID: Result<Reply, SignerError>] = [:]
@@ -70,6 +71,7 @@ class ScriptedSigner<World: SimulatedWorld> {
     func start() async throws {
         let row = try records.account([UInt8](repeating: 1, count: 20), on: World.name, startingWith: World.newLedger)
         let state: AccountState<Family.Stored> = try row.state()
+        account = row.number
         writer = AccountWriter(account: row.number)
         engine = Engine(
             settings, family: family(state.family), account: state, book: try records.book(of: row.number), at: now)
@@ -231,6 +233,15 @@ class ScriptedSigner<World: SimulatedWorld> {
         _ = try await reply(to: begin(request: .cancel(entry.payment))).get()
         return try payment(id)
     }
+
+    /// Imports an entry of the audit log.
+    func recover(_ signature: LoggedSignature<Family>) throws {
+        let plan = try records.plan(recovering: [signature], into: account, finalCount: 0) { _, _ in false }
+        _ = try begin(request: .recover(plan.payments, loggedSlots: Set([signature].compactMap(\.slot))))
+    }
+
+    /// Tells the engine the result of a reading.
+    func take(_ report: LogReport) throws { _ = try begin(request: .take(report)) }
 
     func payment(_ id: String) throws -> ReportedPayment {
         try records.report(on: id, caller: settings.caller).reported

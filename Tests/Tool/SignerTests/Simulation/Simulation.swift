@@ -154,6 +154,7 @@ final class Simulation<World: SimulatedWorld> {
             try invoices.check(change.payment, on: chain, mayForget: hasLostJournal, isRestored: isRestored)
             let state = change.payment.state.name
             if change.payment.hasExpiredTooOften { seen["third expiry", default: 0] += 1 }
+            if change.payment.refusal?.explanation?.contains("another ID") == true { seen["lost nonce"] = 1 }
             if state != change.stateBefore { seen[state.rawValue, default: 0] += 1 }
             trace =
                 trace &* 31 &+ UInt64(change.payment.key) &* 7 &+ UInt64(state.rawValue.utf8.count)

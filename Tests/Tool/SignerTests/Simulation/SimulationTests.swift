@@ -15,7 +15,7 @@ struct PaymentSimulationTests {
     @Test("no id is mined twice, no final state is false, and every payment settles")
     func promise() async throws {
         let seeds = Array(0..<5000 / Invoices<SimulatedEVM>.usualCount)
-        try await run(SimulatedEVM.self, seeds: seeds, reaching: ["replaced", "outcome_unknown"])
+        try await run(SimulatedEVM.self, seeds: seeds, reaching: ["lost nonce", "outcome_unknown"])
     }
 
     @Test("the same holds on Solana, where the gateway sends what it has kept just before that expires")
