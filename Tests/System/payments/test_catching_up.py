@@ -246,6 +246,23 @@ def test_a_silent_peer_stops_only_a_journal_that_may_have_gone_back(payer):
     assert payer.resumes().metric("can_catch_up") == 1 and payer.paid() == [1, 2]
 
 
+def test_a_reading_waits_at_the_rate_limit_and_continues_at_the_same_page(payer):
+    def answer(method, path, *rest):
+        if path.startswith("/audit/") and next(calls) % 2:
+            return 429, json.dumps({"error": "Rate limit exceeded.", "code": 429, "reason": "rate_limited"}).encode()
+        return honest(method, path, *rest)
+
+    paid = payer.start().pay("first", 1)
+    payer.kill()
+    shutil.rmtree(payer.state)
+    calls, honest, payer.gateway.answer = itertools.count(), payer.gateway.answer, answer
+    with payer.time.passing():
+        payer.start()
+    assert payer.resumes().payment("first")["id"] == "first" and "cannot compare" not in payer.log()
+    with payer.mining():
+        assert payer.reaches("first", "mined")["transaction_id"] == paid
+
+
 def test_an_id_that_a_stopped_holder_has_just_signed_is_found_in_its_peers_copy(trial, folder, stack):
     fleet = BudgetFleet(trial, stack, 2)
     payer = Payer(BudgetOffice(fleet.members, fleet.instances[0]), folder, stack).start()

@@ -16,11 +16,16 @@ package struct GatewayClient: Sendable {
     /// The longest answer, in bytes.
     static let bodyLimit = Limits.frameBytes(bodyBytes: Limits.largestBodyBytes)
 
+    /// Twice the minute in which the gateway counts calls.
+    private static let longestRateLimit = 120
+
     package let address: GatewayAddress
     private let http: HTTPClient
     /// The time limit for each exchange; nil if one limit covers all of them.
     private let exchangeLimit: Duration?
     private let shared: SharedCredentials
+    /// If set, a call that meets the rate limit is repeated after it.
+    private var pause: (@Sendable (Duration) async throws -> Void)?
 
     private var credentials: GatewayCredentials { shared.current.withLock { $0 } }
 
@@ -69,7 +74,14 @@ package struct GatewayClient: Sendable {
     /// instance. Its connection closes when it's released.
     package func withOwnConnection() -> GatewayClient {
         let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: Self.bodyLimit)
-        return GatewayClient(address: address, http: http, exchangeLimit: exchangeLimit, shared: shared)
+        return GatewayClient(address: address, http: http, exchangeLimit: exchangeLimit, shared: shared, pause: pause)
+    }
+
+    /// A client that waits out the gateway's rate limit, for work of many calls that must not start over.
+    package func waitingAtRateLimit(by pause: @escaping @Sendable (Duration) async throws -> Void) -> GatewayClient {
+        var client = self
+        client.pause = pause
+        return client
     }
 
     /// Reads the token and the certificates again, for every copy of this client. After a failure, the old ones stay.
@@ -104,7 +116,12 @@ package struct GatewayClient: Sendable {
             request.headers.add(name: "Authorization", value: header)
         }
         if let claim { request.headers.add(name: LogClaim.header, value: claim.text) }
-        return try await exchange(request)
+        var answer = try await exchange(request)
+        for _ in 0..<Self.longestRateLimit {
+            guard answer.status == 429, let pause, (try? await pause(.seconds(1))) != nil else { break }
+            answer = try await exchange(request)
+        }
+        return answer
     }
 
     /// Makes a `GET` call as a client that has no token.

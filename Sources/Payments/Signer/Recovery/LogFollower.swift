@@ -25,7 +25,7 @@ struct LogFollower {
 
     private init(_ payments: Payments, log: PaymentLog?) {
         self.payments = payments
-        self.log = log
+        self.log = log?.waitingAtRateLimit(on: payments.clock)
     }
 
     /// The signer's follower, and in a sweep that of the deposits.

@@ -13,11 +13,12 @@ import Quorum
 import Session
 import SignerAPI
 import TextFormats
+import Timing
 package import VerifiedLog
 
 /// The audit log of a fleet, or copies of it, verified against the quorum file.
 package struct PaymentLog: Sendable {
-    private let gateway: GatewayClient
+    private var gateway: GatewayClient
     private let trust: any LogTrust
     private let files: [String]
     private let archives: [String]
@@ -28,6 +29,13 @@ package struct PaymentLog: Sendable {
         self.trust = trust
         self.files = files
         self.archives = archives
+    }
+
+    /// The same log, whose readings a rate limit only slows.
+    func waitingAtRateLimit(on clock: any SignerClock) -> PaymentLog {
+        var log = self
+        log.gateway = gateway.waitingAtRateLimit { try await clock.pause(for: $0) }
+        return log
     }
 
     /// Passes on the new entries about payments, page by page.

@@ -46,7 +46,7 @@ package struct RecoveryRun: Sendable {
 
     /// Imports what the journal lacks, and waits for its outcomes.
     package func importEntries(of log: PaymentLog, fromBookmark: Bool = true) async throws -> Outcome {
-        let start = try await call(RecoveryStep())
+        let (start, log) = (try await call(RecoveryStep()), log.waitingAtRateLimit(on: clock))
         let accounts = try start.accounts.map(AccountName.init)
         var known = Bookmark(start.bookmark).flatMap { fromBookmark && $0.gaps.isEmpty ? $0 : nil } ?? Bookmark()
         var extract = known.unmatched
