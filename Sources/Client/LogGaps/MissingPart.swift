@@ -4,7 +4,7 @@
 import Primitives
 import TextFormats
 
-/// A part of the audit log that a reading didn't get: a ``LogGap`` or a ``LogOutage``.
+/// A part of the audit log that a reading didn't get: a ``LogGap``, a ``LogOutage`` or an ``ArchivedPeriod``.
 package protocol MissingPart: Sendable {
     /// The same in each reading that misses this part, however its sentence is worded.
     var id: GapID { get }

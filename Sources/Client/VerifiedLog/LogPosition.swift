@@ -65,6 +65,11 @@ package struct LogPosition: Sendable {
         return runs[head.run]?.numbers.contains(Int(clamping: head.number)) == true
     }
 
+    /// Whether it has passed every entry that the other one has.
+    package func includes(_ other: LogPosition) -> Bool {
+        other.runs.allSatisfy { name, run in runs[name]?.count ?? 0 >= run.count }
+    }
+
     /// Ends a reading. A reading that continues from here doesn't report the same gaps again.
     ///
     /// - Parameter originals: the heads of the files that instances still serve in full.

@@ -9,8 +9,7 @@ package import Protocol
 package import Quorum
 import Session
 
-/// Reads and verifies what a fleet has logged after a ``LogPosition``. An archived file that the position
-/// hasn't passed is a gap.
+/// Reads and verifies what a fleet has logged after a ``LogPosition``.
 package struct LogTail {
     /// Gets the new entries of one page.
     package typealias Consumer = ([AuditEntry]) async throws -> Void
@@ -18,6 +17,10 @@ package struct LogTail {
     package private(set) var position: LogPosition
     /// Where entries are missing, or may be.
     package private(set) var gaps: [LogGap] = []
+    /// What the position hadn't reached of the archived files. It's no gap, and the position has passed it now.
+    package private(set) var archived: ArchivedPeriod?
+    /// Whether the checkpoints can't tell which addresses were used in the archived files.
+    package private(set) var hasDamagedCheckpoint = false
     /// The instances that gave no log, and may give it later.
     package private(set) var outages: [LogOutage] = []
     /// Whether every instance has responded that it keeps no log.
@@ -33,7 +36,7 @@ package struct LogTail {
     /// Whether it has read the entry that an enclave has called its latest.
     package func reaches(_ head: Receipt) -> Bool { position.reaches(head) }
 
-    /// Reads archived files. Call it before ``read(from:_:)``.
+    /// Reads archived files. Call it before ``read(from:_:inspecting:)``.
     package mutating func read(archives folders: [String], _ take: Consumer) async throws {
         let copies = folders.map { Directory.path(of: LogArchive.copiesFolder, in: $0) }
         for log in try (folders + copies).flatMap({ try StoredLog.all(in: $0) }).sorted() {
@@ -45,30 +48,14 @@ package struct LogTail {
         }
     }
 
-    /// Counts an instance's archived files as read, unless its checkpoint has an entry that matters to the reader. A
-    /// checkpoint has the first use of each address.
-    package mutating func passArchivedPeriods(
-        at client: GatewayClient, unless matters: (AuditEntry) -> Bool
-    ) async throws {
-        let logs = try await GatewayLogs(since: 0, at: client)
-        for instance in logs.instances {
-            var (trial, check, buffer) = (self, AuditCheck(expecting: []), LineBuffer())
-            var isUnused = true
-            try await logs.fetchCheckpoint(of: instance) { page in
-                buffer.append(page[...])
-                var lines = buffer.takeWholeLines().filter { $0.bytes != LogCheckpoint.header }
-                for index in lines.indices { lines[index].beginsStretch = true }
-                let flaw = try await trial.verify(lines, with: &check, from: nil) { entries in
-                    if entries.contains(where: matters) { isUnused = false }
-                }
-                if flaw != nil { isUnused = false }
-            }
-            if isUnused, check.endFile().isEmpty { position = trial.position }
-        }
-    }
-
     /// Reads the logs of a gateway and its peers, and then what only their copies have.
-    package mutating func read(from client: GatewayClient, _ take: Consumer) async throws {
+    ///
+    /// - Parameter inspect: gets each entry of the instances' checkpoints, if archived files may be unread. A
+    ///   checkpoint has the first use of each address.
+    package mutating func read(
+        from client: GatewayClient, _ take: Consumer, inspecting inspect: (AuditEntry) -> Void
+    ) async throws {
+        let isFirstReading = position.offsets.isEmpty
         var logs = try await GatewayLogs(since: 0, at: client)
         let uncut = logs.parts.filter { $0.to >= position.offsets[$0.head] ?? 0 }
         let listed = Set((logs.parts + logs.copies.flatMap(\.parts)).map(\.head))
@@ -89,9 +76,43 @@ package struct LogTail {
         }
         for part in logs.parts { offsets[part.head] = part.to }
         position.offsets = offsets
-        gaps += position.close(originals: Set(uncut.map(\.head)))
+        let originals = Set(uncut.map(\.head))
+        var closed = position
+        if isFirstReading || !closed.close(originals: originals).isEmpty {
+            for instance in logs.instances { try await passCheckpoint(of: instance, in: logs, inspect) }
+        }
+        gaps += position.close(originals: originals)
         outages = logs.outages
         hasNoLog = files.isEmpty && logs.missing.allSatisfy { $0.silentPeer == nil }
+    }
+
+    /// Counts an instance's archived files as read, and notes the period that wasn't.
+    private mutating func passCheckpoint(
+        of instance: String, in logs: GatewayLogs, _ inspect: (AuditEntry) -> Void
+    ) async throws {
+        var (trial, check, buffer) = (self, AuditCheck(expecting: []), LineBuffer())
+        var (unread, isDamaged) = (archived?.times, false)
+        var previous: Int64?
+        try await logs.fetchCheckpoint(of: instance) { page in
+            buffer.append(page[...])
+            var lines = buffer.takeWholeLines().filter { $0.bytes != LogCheckpoint.header }
+            for index in lines.indices { lines[index].beginsStretch = true }
+            for finding in try await trial.findings(in: lines, by: &check) {
+                guard let entry = finding.entry else {
+                    isDamaged = true
+                    continue
+                }
+                inspect(entry)
+                let time = entry.event.time
+                defer { previous = time }
+                guard trial.position.add(entry, from: nil) else { continue }
+                // The checkpoint leaves out most entries, so the unread ones can begin right after its previous one.
+                unread = min(unread?.lowerBound ?? time, previous ?? time, time)...max(unread?.upperBound ?? time, time)
+            }
+        }
+        archived = unread.map { ArchivedPeriod(times: $0) }
+        guard !isDamaged, check.endFile().isEmpty else { return hasDamagedCheckpoint = true }
+        position = trial.position
     }
 
     /// Each file has a check of its own, so that a forged one can't hide the entries of another.
@@ -113,8 +134,16 @@ package struct LogTail {
 
     /// - Returns: the first lines that no signature covers. The position finds breaks in the chain by itself.
     private mutating func verify(
-        _ lines: [LogLine], with check: inout AuditCheck, from source: LogPosition.Source?, _ take: Consumer
+        _ lines: [LogLine], with check: inout AuditCheck, from source: LogPosition.Source, _ take: Consumer
     ) async throws -> AuditCheck.Finding? {
+        let findings = try await findings(in: lines, by: &check)
+        try await take(findings.compactMap(\.entry).filter { position.add($0, from: source) })
+        return findings.first { $0.entry == nil }
+    }
+
+    private mutating func findings(
+        in lines: [LogLine], by check: inout AuditCheck
+    ) async throws -> [AuditCheck.Finding] {
         var findings: [AuditCheck.Finding] = []
         for line in await ParsedLine.all(lines, for: check) {
             if let entry = line.entry, entry.event.document != nil, position.keys[entry.receipt.run] == nil,
@@ -124,7 +153,6 @@ package struct LogTail {
             }
             findings += check.take(line, attested: line.entry.flatMap { position.keys[$0.receipt.run] })
         }
-        try await take(findings.compactMap(\.entry).filter { position.add($0, from: source) })
-        return findings.first { $0.entry == nil }
+        return findings
     }
 }

@@ -79,10 +79,15 @@ def test_a_signer_without_a_node_for_the_recipients_chain_says_so(payer):
     assert "is on Tron, but the signer has no node" in ran.stderr and "--node tron=URL" in ran.stderr
 
 
-def test_a_node_that_is_down_holds_up_no_other_chain(payer):
-    payer.node.faults = dict.fromkeys(METHODS, raising(HTTPFailure(502)))
+def test_a_node_that_is_down_holds_up_no_other_chain_once_a_new_journal_has_seen_its_nonces(payer):
+    down = payer.node.faults = dict.fromkeys(METHODS, raising(HTTPFailure(502)))
     payer.solana.node.http_status = 502
     payer.start().tron.fund()
+    assert "nonces" in payer.order("invoice", "1 USDT", payer.tron.stranger)["error"]
+    payer.node.faults = {}
+    payer.until("the journal has been compared", lambda: payer.metric("can_catch_up") == 1)
+    payer.node.faults = down
+    payer.restart()
     assert payer.order("invoice", "1 USDT", payer.tron.stranger)["state"] == "sent"
 
 

@@ -322,7 +322,7 @@ def test_an_archived_period_is_missing_only_for_an_address_that_was_used_in_it(t
                             f"--before {after(days=1)}")
     assert not oldest.exists()
     Payer(office, folder, stack).start().pay("of a new wallet", 1)
-    refusal(used.start(), "Earlier entries are missing")
+    refusal(used.start(), "are archived")
 
 
 def test_a_new_journal_looks_up_only_recent_payments_until_someone_asks(payer):

@@ -16,9 +16,16 @@ from instances import ROOT
 from payer import ANN, Payer, PayoutOffice
 
 
-def bookmark_in(journal):
+def bookmark_in(journal, having="count"):
     with contextlib.closing(sqlite3.connect(journal)) as database:
-        return json.loads(database.execute("SELECT body FROM log_positions").fetchone()[0])["complete"]
+        bookmarks = [json.loads(body)["complete"] for body, in database.execute("SELECT body FROM log_positions")]
+    return next(each for each in bookmarks if having in each)
+
+
+def add_to_bookmark(payer, fields):
+    bookmark = bookmark_in(payer.journal) | fields
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
+        journal.execute("UPDATE log_positions SET body = ?", [json.dumps({"complete": bookmark})])
 
 
 def test_a_gap_is_reported_until_its_archive_is_read(trial, members, instance, folder, stack):
@@ -39,16 +46,14 @@ def test_a_gap_is_reported_until_its_archive_is_read(trial, members, instance, f
     assert payer.pay("archived", 1) == paid and payer.paid() == [1]
 
 
-@pytest.mark.parametrize("version", ["32", "33"])
+@pytest.mark.parametrize("version", ["32", "33", "34"])
 def test_a_stored_gap_is_reported_until_a_person_vouches_for_it(office, folder, stack, version):
-    sample = bookmark_in(shutil.copy(ROOT / f"Tests/Vectors/files/{version}/signer/payments.sqlite", folder))
+    sample = bookmark_in(shutil.copy(ROOT / f"Tests/Vectors/files/{version}/signer/payments.sqlite", folder), "gaps")
     payer = Payer(office, folder, stack)
     payer.start().pay("first", 1)
     payer.stop()
     # The sample's place is in another gateway's log, so only its gaps are taken.
-    bookmark = bookmark_in(payer.journal) | {name: sample[name] for name in ("gaps", "missing") if name in sample}
-    with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
-        journal.execute("UPDATE log_positions SET body = ?", [json.dumps({"complete": bookmark})])
+    add_to_bookmark(payer, {name: sample[name] for name in ("gaps", "missing") if name in sample})
     payer.start().pay("second", 2)
     payer.restart()
     payer.until("it reports the gap", lambda: sample["gaps"][0] in payer.log())
@@ -56,6 +61,16 @@ def test_a_stored_gap_is_reported_until_a_person_vouches_for_it(office, folder, 
     payer.restart()
     assert "There is nothing to confirm" in payer.tool("confirm --yes").stdout
     assert not {"gaps", "missing"} & bookmark_in(payer.journal).keys()
+
+
+def test_a_journal_of_version_34_still_opens_with_its_doubt(payer, folder):
+    sample = shutil.copytree(ROOT / "Tests/Vectors/files/34/signer", folder / "sample")
+    listed = payer.office.trial.run("", f"renclave payments --json --state {sample}").stdout
+    assert '"cancelling"' in listed and '"first"' in listed
+    payer.start().pay("first", 1)
+    payer.stop()
+    add_to_bookmark(payer, {"doubt": bookmark_in(sample / "payments.sqlite", "doubt")["doubt"]})
+    assert "The journal is new" in payer.hide_log().start().order("second")["error"]
 
 
 @pytest.mark.parametrize("form", ["error", "gap IDs"])

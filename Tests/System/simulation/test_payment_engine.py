@@ -118,7 +118,7 @@ FAULTS_ON_SOLANA = {
 FAULTS_ON_TRON = {
     "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 6000 > expiry"),
     "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
-    "the bookmark passes entries that weren't imported": ("LogComparison", "outcome.skipped.isEmpty", "true"),
+    "the bookmark passes entries that weren't imported": ("LogComparison", "!isSkipped", "true"),
 }
 FAULTS_IN_DECISIONS = {
     "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),

@@ -127,6 +127,10 @@ extension EVMFamily {
         return nonce
     }
 
+    package func unexplainedSlot(below count: Int64, in book: Book<Self>) -> String? {
+        firstUnexplainedNonce(in: book) < count ? unknownTransactionsSentence : nil
+    }
+
     /// A mined nonce shows that all lower ones are used.
     mutating func explain(upTo nonce: Slot, in book: Book<Self>, orMined mined: Set<Slot>) {
         while case let next = stored.explainedCount, next <= nonce,
@@ -243,7 +247,11 @@ extension EVMFamily {
             return "Chain \(chainID) has been reset since \(address) last sent a transaction."
         }
         guard stored.discrepancy == .ahead || hasUnknownInPool || !stored.suspects.isEmpty else { return nil }
-        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, not "
+        return unknownTransactionsSentence
+    }
+
+    private var unknownTransactionsSentence: String {
+        "\(address) has sent transactions on chain \(chainID) that this signer has no record of, not "
             + "even in the audit log. So it can't tell which payment IDs they paid."
     }
 

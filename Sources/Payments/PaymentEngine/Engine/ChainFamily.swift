@@ -72,6 +72,8 @@ package protocol ChainFamily: ChainTypes {
 
     /// Throws if the journal doesn't fit the chain well enough for a payment.
     func requireMatchingChain(forID hasID: Bool) throws(SignerError)
+    /// For people; nil if the journal or the audit log explains every lower slot.
+    func unexplainedSlot(below count: Int64, in book: Book<Self>) -> String?
     /// Whether the payment may be signed again although the journal may not know every ID that was paid.
     func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool
     /// Throws unless the quote shows that no transaction has taken the slot, so far.

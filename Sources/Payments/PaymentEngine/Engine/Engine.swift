@@ -193,6 +193,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
             enqueue(.cancel(payment.key), from: call)
         case .compareWithChain: enqueue(.compareWithChain, from: call)
         case .check: enqueue(.check, from: call)
+        case .explain(let count):
+            let sentence = family.unexplainedSlot(below: count, in: book)
+            reply(sentence.map { .failure(SignerError(.needsConfirmation, $0)) } ?? .success(.recorded), to: call)
         case .confirm(let lacking): enqueue(.confirm(lacking), from: call)
         case .recover(let payments, let slots):
             recover(payments, loggedSlots: slots)

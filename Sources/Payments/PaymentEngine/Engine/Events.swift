@@ -46,6 +46,8 @@ package enum EngineRequest<Family: ChainFamily>: Sendable {
     case check
     /// Fails if the chain has a transaction that neither the journal nor the audit log explains.
     case compareWithChain
+    /// Fails at once, without a job, unless the journal or the audit log explains so many used slots.
+    case explain(usedCount: Int64)
     /// An operator vouches for the transactions that nothing explains.
     case confirm(LackingTransactions?)
     case recover([RecoveredPayment<Family>], loggedSlots: Set<Slot>)

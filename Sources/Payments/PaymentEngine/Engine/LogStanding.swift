@@ -17,19 +17,24 @@ package import TextFormats
 // So whenever an engine gets a signature, its journal has every earlier attempt of the address, and `AtMostOnce.swift`
 // applies as if the journal had never been lost.
 
-/// The end of a reading of the audit log. Its entries have been imported.
+/// The end of a reading of the audit log, for one address. Its entries have been imported.
 package struct LogReport: Equatable, Sendable {
     /// The parts that the signer can't read.
     package var outages: [LogOutage] = []
     /// The parts that are lost.
     package var gaps: [LogGap] = []
+    /// The archived parts that the journal has never read, and in which the address may have paid.
+    package var archives: [ArchivedPeriod] = []
+    /// Says that another of the signer's addresses has used a nonce that no log explains. It's set only for an address
+    /// that has no nonces, and whose journal is new or went back.
+    package var unexplainedNonce: String?
     /// Why the reading has failed, although the next one may not.
     package var failure: String?
     /// Whether no log was ever kept, so that there is nothing to ask about a new journal.
     package var hasNoLog = false
     /// Whether a person has vouched for what is missing.
     package var isAccepted = false
-    /// Whether the journal has no payment of this signer, and has never read the log for it.
+    /// Whether the journal has no payment of the address, and has never read the log for it.
     package var isNew = false
     /// Whether it is a backup, has another timeline, or lacked an ID at its start.
     package var hasGoneBack = false
@@ -38,7 +43,7 @@ package struct LogReport: Equatable, Sendable {
     package init() {}
 
     /// All parts that the reading didn't get.
-    package var missing: [any MissingPart] { outages + gaps }
+    package var missing: [any MissingPart] { (outages as [any MissingPart]) + gaps + archives }
 
     /// What a confirmation must name.
     package var missingIDs: [GapID] { missing.map(\.id) }
@@ -47,8 +52,22 @@ package struct LogReport: Equatable, Sendable {
     ///
     /// - Parameter isRestored: whether an earlier sign for the address is still unsettled.
     package func obstacle(isRestored: Bool) -> SignerError? {
-        guard isRestored || hasGoneBack || isNew && !hasNoLog, !isAccepted else { return nil }
-        let doubt = isRestored || hasGoneBack ? "The journal may have lost payments" : "The journal is new"
+        guard !isAccepted else { return nil }
+        let hasLoss = isRestored || hasGoneBack
+        let doubt =
+            hasLoss
+            ? "The journal may have lost payments"
+            : isNew ? "The journal is new" : "Another journal may have paid from this address"
+        let needsLog = hasLoss || isNew && !hasNoLog || !archives.isEmpty
+        if needsLog, let error = obstacleOfMissingLog(doubt) { return error }
+        guard let unexplainedNonce else { return nil }
+        return SignerError(
+            .needsConfirmation, "\(doubt), and the audit log may be incomplete. \(unexplainedNonce)",
+            hint: "if none of the IDs that you will send has been paid on any chain, run renclave payments confirm"
+        ).marked(as: .restoredJournal)
+    }
+
+    private func obstacleOfMissingLog(_ doubt: String) -> SignerError? {
         if let failure {
             return SignerError(
                 .journalUnavailable, "\(doubt), and the signer can't read the audit log yet. \(failure)",

@@ -263,6 +263,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func requireMatchingChain(forID hasID: Bool) {}
 
+    package func unexplainedSlot(below count: Int64, in book: Book<Self>) -> String? { nil }
+
     package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool { false }
 
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}

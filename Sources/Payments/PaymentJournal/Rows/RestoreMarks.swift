@@ -54,9 +54,9 @@ extension Records {
         return try !database.run(sql, [chainID, address]).isEmpty
     }
 
-    /// Whether one of the accounts has a payment. Sweeps don't count, because some have read no audit log.
-    package func hasPayments(of accounts: [AccountRow]) throws -> Bool {
+    /// Whether the account has a payment. Sweeps don't count, because some have read no audit log.
+    package func hasPayments(of account: AccountRow) throws -> Bool {
         let sql = "SELECT 1 FROM payments WHERE account = ? AND (id IS NULL OR substr(id, 1, 6) <> 'sweep:') LIMIT 1"
-        return try accounts.contains { try !database.run(sql, [$0.number]).isEmpty }
+        return try !database.run(sql, [account.number]).isEmpty
     }
 }

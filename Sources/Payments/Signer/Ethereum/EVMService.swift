@@ -140,6 +140,12 @@ final class EVMService: ChainService {
 
     func head(of node: Node) async throws(SignerError) -> Int64 { try await node.head() }
 
+    func usedCount(of payer: Payer) async throws -> Int64 {
+        let address = try EthereumAddress(payer.address.bytes)
+        return try await nodes.withFailover { node throws(SignerError) in try await node.count(of: address, at: .latest)
+        }
+    }
+
     // MARK: People's terms
 
     static func effect(of transfer: EVMTransfer) -> [UInt8] { transfer.template.effect }

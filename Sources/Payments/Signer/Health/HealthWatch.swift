@@ -68,10 +68,11 @@ actor HealthWatch {
 
     private func measure() async -> SignerHealth {
         let (journal, chains, webhook) = (payments.journal, payments.chains, webhook)
-        let isStopped = payments.obstacleOfLog?.isOf(.needsConfirmation) == true
+        let obstacles = payments.readings.status.reports?.obstacles ?? [:]
+        let stopped = Array(obstacles.filter { $0.value.isOf(.needsConfirmation) }.keys)
         if journal.isUsable,
             let read = try? await journal.read({
-                try JournalFigures($0, of: chains, isStopped: isStopped, webhook: webhook)
+                try JournalFigures($0, of: chains, stopped: stopped, webhook: webhook)
             })
         {
             figures = read

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
+import NodeAccess
 import PaymentJournal
 import SignerAPI
 import TextFormats
@@ -25,9 +27,9 @@ struct JournalFigures: Sendable {
     let undelivered: (count: Int64, since: Moment?)?
 
     /// - Parameters:
-    ///   - isStopped: whether a missing part of the audit log stops every address.
+    ///   - stopped: the addresses that wait for a person because of the audit log.
     ///   - webhook: the digest of its URL.
-    init(_ records: Records, of served: [any PayingChain], isStopped: Bool, webhook: [UInt8]?) throws {
+    init(_ records: Records, of served: [any PayingChain], stopped: [AccountName], webhook: [UInt8]?) throws {
         let accounts = try records.accounts()
         let states = Self.countedStates.map { "'\($0.rawValue)'" }.joined(separator: ", ")
         let table = "payments INDEXED BY payments_in_state"
@@ -35,8 +37,8 @@ struct JournalFigures: Sendable {
             "SELECT account, state, count(*) AS count FROM \(table) WHERE state IN (\(states)) GROUP BY account, state")
         chains = try served.map { each in
             let (own, first) = (accounts.filter { each.owns($0) }, each.context.payers[0].address)
-            let stopped = isStopped ? each.context.payers.map(\.address) : []
-            let blocked = Set(try own.filter { try each.blocksPayments($0) }.map(\.sender) + stopped)
+            let waiting = stopped.filter { $0.chain == each.context.nodes.expectedChain }.map(\.address)
+            let blocked = Set(try own.filter { try each.blocksPayments($0) }.map(\.sender) + waiting)
             var chain = Chain(accounts: Set(own.map(\.number)), blocked: blocked)
             chain.isFirstBlocked = blocked.contains(first)
             for row in counts {

@@ -34,6 +34,10 @@ protocol PayingChain: Sendable {
     func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String?
     /// Throws if the chain has a transaction that neither the journal nor the audit log explains.
     func compareWithChain(_ payer: Payer) async throws
+    /// How many nonces the payer has used in blocks.
+    func usedCount(of payer: Payer) async throws -> Int64
+    /// Like ``compareWithChain(_:)``, but it waits neither for a node nor for a reading of the log.
+    func explain(usedCount: Int64, of payer: Payer) async throws
     /// - Parameter lastOld: until when signatures are left unchecked.
     /// - Returns: the ids that the journal gives to other payments.
     func recover(
@@ -188,6 +192,12 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     // MARK: Recovery
 
     func compareWithChain(_ payer: Payer) async throws { _ = try await ask(payer) { _, _, _ in .compareWithChain } }
+
+    func usedCount(of payer: Payer) async throws -> Int64 { try await service.usedCount(of: payer) }
+
+    func explain(usedCount: Int64, of payer: Payer) async throws {
+        _ = try await ask(payer) { _, _, _ in .explain(usedCount: usedCount) }
+    }
 
     func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String? {
         let reply = try await ask(payer) { _, _, _ in .confirm(lacking) }

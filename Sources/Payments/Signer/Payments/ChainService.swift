@@ -59,6 +59,8 @@ protocol ChainService: Sendable {
     func isID(_ id: TransactionID, of transaction: Family.Transaction, by payer: Payer) -> Bool
     func send(_ broadcast: Broadcast<Family>, from payer: Payer) async -> BroadcastReply
     func head(of node: Node) async throws(SignerError) -> Int64
+    /// How many nonces the payer has used in blocks; 0 on a chain without nonces.
+    func usedCount(of payer: Payer) async throws -> Int64
 
     // MARK: For people's terms
 
@@ -96,6 +98,7 @@ extension ChainService {
 
     func assumedTransfer(for named: NamedTransfer, from payer: Payer) async throws -> Family.Transfer? { nil }
     func checkAssumptions(of order: Order<Family>, from payer: Payer, on chain: ChainName) async throws {}
+    func usedCount(of payer: Payer) async throws -> Int64 { 0 }
     func log(_ family: Family, after before: Family.Stored) {}
     var shortPayers: [Address] { [] }
     func recheckShortPayers() async {}

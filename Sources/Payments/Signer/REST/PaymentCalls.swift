@@ -47,11 +47,14 @@ struct PaymentCalls: PaymentService {
 
     /// It reads the audit log first. Other signers may send for some of the addresses.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
-        let doubt = try await payments.confirmLog(accepting: GapID.all(in: order.accept ?? ""))
+        let ended = try await payments.confirmLog(accepting: GapID.all(in: order.accept ?? ""))
         var confirmed: [ConfirmedAddress] = []
         var inUse: SignerError?
         for (chain, payer) in payments.accounts {
             do {
+                let doubt = chain.context.nodes.expectedChain.flatMap {
+                    ended[AccountName(chain: $0, address: payer.address)]
+                }
                 let doubts = [doubt, try await chain.confirm(payer, lacking: order.lacking)].compactMap(\.self)
                 if !doubts.isEmpty {
                     confirmed.append(ConfirmedAddress(payer.address, doubt: doubts.joined(separator: " ")))
@@ -74,34 +77,33 @@ struct PaymentCalls: PaymentService {
 
 extension Payments {
     /// - Parameter accepted: the missing parts of the log that a person vouches for.
-    /// - Returns: the doubt that the confirmation has ended.
+    /// - Returns: the doubt that the confirmation has ended, for each address that had one.
     @discardableResult
-    func confirmLog(accepting accepted: Set<GapID>) async throws -> String? {
+    func confirmLog(accepting accepted: Set<GapID>) async throws -> [AccountName: String] {
         _ = try journal.requireTerm()
         for chain in chains { _ = try await chain.context.nodes.name() }
         let before = await readings.ask(.read(after: readings.clock.instant, .nothing))
-        let isRestored = try await journal.read { try followedRows(in: $0).contains(where: \.isRestored) }
+        let hasFailed = before.overall.failure != nil
         // Even an intact journal can't tell whether the log explains a nonce.
-        guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else {
-            return try await acceptPassedGaps()
-        }
-        guard before.failure == nil else { throw doubt }
-        let after = await readings.ask(.read(after: readings.clock.instant, .named(accepted)))
-        if let obstacle = after.obstacle(isRestored: isRestored) { throw obstacle }
+        guard let doubt = before.overall.obstacle(isRestored: hasFailed) else { return try await acceptPassedGaps() }
+        guard !hasFailed else { throw doubt }
+        let after = await readings.ask(.read(after: readings.clock.instant, .named(accepted))).overall
+        if let obstacle = after.obstacle(isRestored: after.failure != nil) { throw obstacle }
         monitor.logConfirmation(lacking: nil, ending: doubt.sentence)
-        return doubt.sentence
+        return before.obstacles.mapValues(\.sentence)
     }
 
     /// A journal without a sign of a loss continues beyond a gap, but reports it until a person vouches for it.
-    private func acceptPassedGaps() async throws -> String? {
-        let gaps = try await journal.read { [key = bookmarkKey] in try $0.bookmark(key)?.gaps ?? [] }
-        guard !gaps.isEmpty else { return nil }
-        let doubt = gaps.map(\.sentence).joined(separator: " ")
-        guard await readings.ask(.read(after: readings.clock.instant, .named(Set(gaps.map(\.id))))).isAccepted else {
-            return nil
-        }
-        monitor.logConfirmation(lacking: nil, ending: doubt)
-        return doubt
+    private func acceptPassedGaps() async throws -> [AccountName: String] {
+        let accounts = knownAccounts.map(\.name)
+        let gaps = try await journal.read { try $0.bookmarks(of: accounts, caller: caller) }.map(\.bookmark.gaps)
+        let all = gaps.flatMap(\.self).withoutRepeats
+        guard !all.isEmpty,
+            await readings.ask(.read(after: readings.clock.instant, .named(Set(all.map(\.id))))).overall.isAccepted
+        else { return [:] }
+        let words = { (gaps: [LogGap]) in gaps.map(\.sentence).joined(separator: " ") }
+        monitor.logConfirmation(lacking: nil, ending: words(all))
+        return Dictionary(zip(accounts, gaps.map(words)).filter { !$0.1.isEmpty }) { first, _ in first }
     }
 }
 

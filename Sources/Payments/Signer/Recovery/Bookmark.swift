@@ -1,21 +1,31 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
+import Intent
 import LogGaps
 import PaymentJournal
-import Primitives
 import Session
 import SignerAPI
 import TextFormats
+import VerifiedLog
 
-/// The journal's place in the audit log. Each earlier entry about its payments is in the journal.
+/// One address's place in the audit log. Each earlier entry about its payments is in the journal.
 ///
 /// It advances only by comparing entries, never by the passing of time. So it stays true in a journal that was lost or
 /// restored unnoticed.
 struct Bookmark: Equatable, Sendable {
+    /// What has stopped the address. A reading that fails, or a signer with other chains, wouldn't find it again.
+    struct Doubt: Equatable, Sendable {
+        var isNew = false
+        var hasGoneBack = false
+        var archive: ArchivedPeriod?
+        var nonce: UnexplainedNonce?
+    }
+
     /// Only the ``PaymentLog`` can read it. nil at the beginning of the log.
     var position: JSONValue?
-    /// Of the signer's addresses, up to the position.
+    /// Up to the position.
     var signatureCount: Int64 = 0
     /// The times of the first and the last entry that were read; nil from an earlier release.
     var period: ClosedRange<Int64>?
@@ -23,6 +33,9 @@ struct Bookmark: Equatable, Sendable {
     var gaps: [LogGap] = []
     /// Earlier releases left entries here that the journal didn't have.
     var unmatched = LogExtract()
+    var doubt = Doubt()
+    /// The archived period that a person has vouched for, while an outage kept the position before it.
+    var acceptedArchive: ArchivedPeriod?
 
     var json: JSONValue {
         .fields([
@@ -31,6 +44,7 @@ struct Bookmark: Equatable, Sendable {
             "missing": gaps.isEmpty ? nil : .array(gaps.map(\.json)),
             // A released field of the API. Without it, a client would take the log before the position for complete.
             "gaps": gaps.isEmpty ? nil : .array(gaps.map { .string($0.sentence) }),
+            "doubt": doubt == Doubt() ? nil : doubt.json, "accepted": acceptedArchive?.json,
             "signatures": .array(unmatched.signatures.map(\.json)),
             "requests": .array(unmatched.requests.map(\.json)),
         ])
@@ -48,6 +62,11 @@ extension Bookmark {
             let gaps = Self.gaps(in: json)
         else { return nil }
         self.init(position: json.member("position"), signatureCount: Int64(count), gaps: gaps, unmatched: unmatched)
+        if let stored = json.member("doubt") {
+            guard let doubt = Doubt(stored) else { return nil }
+            self.doubt = doubt
+        }
+        acceptedArchive = json.member("accepted").flatMap { ArchivedPeriod($0) }
         if case .integer(let first) = json.member("first_ms"), case .integer(let last) = json.member("last_ms") {
             let times = [first, last].map { Int64(clamping: $0.magnitude) }
             period = times.min().flatMap { start in times.max().map { start...$0 } }
@@ -80,11 +99,59 @@ extension Bookmark {
     }
 }
 
+extension Bookmark.Doubt {
+    fileprivate var json: JSONValue {
+        .fields([
+            "new": .bool(isNew), "gone_back": .bool(hasGoneBack), "archive": archive?.json,
+            "nonce": nonce.map { .fields(["account": .string($0.account), "text": .string($0.sentence)]) },
+        ])
+    }
+
+    /// nil if it's damaged.
+    fileprivate init?(_ json: JSONValue) {
+        guard case .bool(let isNew) = json.member("new"), case .bool(let hasGoneBack) = json.member("gone_back") else {
+            return nil
+        }
+        self.init(isNew: isNew, hasGoneBack: hasGoneBack)
+        if let stored = json.member("archive") {
+            guard let period = ArchivedPeriod(stored) else { return nil }
+            archive = period
+        }
+        if let stored = json.member("nonce") {
+            guard let account = stored.text("account"), let sentence = stored.text("text") else { return nil }
+            nonce = UnexplainedNonce(account: account, sentence: sentence)
+        }
+    }
+}
+
 extension Bookmark {
-    /// Identifies its row. Another set of addresses starts at the beginning of the log.
-    static func key(caller: String, accounts: [RecoveredAccount]) -> Int64 {
-        let text = ([caller] + accounts.map(\.json.line).sorted()).joined(separator: "\n")
-        return SHA256.digest(Array(text.utf8)).prefix(7).reduce(0) { $0 << 8 | Int64($1) }
+    /// One from which a reading serves all of these.
+    init(covering all: [Bookmark]) {
+        let positions = all.map { $0.position.flatMap { LogPosition($0) } }
+        let earliest = positions.firstIndex { own in
+            positions.allSatisfy { other in own.map { other?.includes($0) == true } ?? true }
+        }
+        self.init()
+        for each in all { unmatched.append(each.unmatched) }
+        gaps = all.flatMap(\.gaps).withoutRepeats
+        guard let earliest else { return }
+        position = all[earliest].position
+        period = all[earliest].period
+        signatureCount = all.filter { [position] in $0.position == position }.map(\.signatureCount).reduce(0, +)
+    }
+}
+
+extension AccountName {
+    func hasSigned(_ signature: RecoveredSignature) -> Bool {
+        signature.chainID == chain.id && signature.from == address.description
+    }
+}
+
+extension Array where Element: MissingPart {
+    /// Readings for several addresses can miss the same part.
+    var withoutRepeats: [Element] {
+        var seen: Set<GapID> = []
+        return filter { seen.insert($0.id).inserted }
     }
 }
 
@@ -98,16 +165,4 @@ extension Bookmark: ColumnValue {
     }
 
     var column: Column { .text(JSONValue.fields(["complete": json]).line) }
-}
-
-extension Records {
-    func bookmark(_ key: Int64) throws -> Bookmark? {
-        let rows = try database.run("SELECT body FROM log_positions WHERE number = ?", [key])
-        return try rows.first.map { try $0["body"] }
-    }
-
-    func save(_ bookmark: Bookmark, as key: Int64) throws {
-        let sql = "INSERT INTO log_positions VALUES (?, ?2) ON CONFLICT (number) DO UPDATE SET body = ?2"
-        try database.run(sql, [key, bookmark])
-    }
 }

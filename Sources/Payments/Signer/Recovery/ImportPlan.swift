@@ -79,9 +79,7 @@ extension Records {
     /// Leaves out what the journal has. A signature of the `sign` call only explains its nonce.
     ///
     /// - Parameter isSigning: whether a `sign` call with this ID is under way.
-    func unknown(
-        in page: LogExtract, caller: String, isSigning: (PaymentID) -> Bool, at now: Moment
-    ) throws -> LogExtract {
+    func unknown(in page: LogExtract, isSigning: (PaymentID) -> Bool, at now: Moment) throws -> LogExtract {
         let known = try KnownPayments(of: page, in: self)
         var rest = LogExtract()
         for var signature in page.signatures where !known.matches(signature) {
@@ -93,9 +91,8 @@ extension Records {
             }
             rest.signatures.append(signature)
         }
-        let waits = page.waits(at: now).filter {
-            $0.caller ?? caller == caller && !known.wasInInbox($0.id) && !known.isPaid($0.id)
-        }
+        // Those of every caller, because a signer with another one continues from the same bookmark.
+        let waits = page.waits(at: now).filter { !known.wasInInbox($0.id) && !known.isPaid($0.id) }
         rest.requests = page.rejections + waits
         return rest
     }

@@ -20,7 +20,7 @@ struct LogImporter: Sendable {
     func unknown(in page: LogExtract) async throws -> LogExtract {
         guard page.count > 0 else { return page }
         return try await payments.journal.read { records in
-            try records.unknown(in: page, caller: payments.caller, isSigning: payments.readings.isSigning, at: now)
+            try records.unknown(in: page, isSigning: payments.readings.isSigning, at: now)
         }
     }
 
@@ -35,9 +35,9 @@ struct LogImporter: Sendable {
         for step in plan.steps {
             switch step {
             case .markLoss:
-                payments.readings.update { $0.report = nil }
+                payments.readings.update { $0.reports = nil }
                 try await payments.journal.write(in: term) { try $0.markAsGoneBack() }
-            case .tellEngines(let report): try await tell(report, to: accounts.map(\.name))
+            case .tellEngines(let report): try await tellEngines { _, row in row == nil ? nil : report }
             case .reportOtherJournal: reportOtherJournal()
             case .addRequests(let page):
                 let requests = try page.map(ImportedRequest.init)
@@ -55,10 +55,12 @@ struct LogImporter: Sendable {
         return outcome
     }
 
-    func tell(_ report: LogReport, to accounts: [AccountName]) async throws {
-        let rows = try await payments.journal.read { try $0.accounts() }
-        let names = Set(report.recipients(among: accounts, withRows: rows))
-        for account in payments.knownAccounts where names.contains(account.name) {
+    /// - Parameter news: what an address's engine must hear, if anything, by its row in the journal.
+    func tellEngines(_ news: (AccountName, AccountRow?) -> LogReport?) async throws {
+        let all = try await payments.journal.read { try $0.accounts() }
+        let rows = Dictionary(all.map { (AccountName($0), $0) }) { first, _ in first }
+        for account in payments.knownAccounts {
+            guard let report = news(account.name, rows[account.name]) else { continue }
             do {
                 try await account.chain.take(report, for: account.payer, in: term)
             } catch let error as SignerError where error.isOf(.addressInUse) {

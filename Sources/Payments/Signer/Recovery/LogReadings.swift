@@ -24,9 +24,9 @@ final class LogReadings: Sendable {
     struct Status: Sendable {
         var term: Term?
         /// nil while a loss is being settled.
-        var report: LogReport?
-        /// The accounts that it has covered.
-        var accounts: Set<AccountName> = []
+        var reports: LogReports?
+        /// The nonces that the EVM addresses had used before a reading, while another address is in doubt.
+        var usedCounts: [AccountName: Int64] = [:]
         /// Why only the journal protects at the moment.
         var trouble: String?
         /// The IDs that the log and the journal give to different payments.
@@ -36,26 +36,23 @@ final class LogReadings: Sendable {
 
         mutating func beginTerm() { self = Status(lastForeignPayment: lastForeignPayment) }
 
-        mutating func take(_ verdict: LogVerdict, in term: Term) {
+        /// For the signer as a whole.
+        var report: LogReport? { reports?.overall }
+
+        mutating func take(_ new: LogReports, in term: Term) {
             self.term = term
-            report = verdict.result
-            accounts = Set(verdict.covered)
+            reports = new
+            if new.obstacles.isEmpty { usedCounts = [:] }
         }
 
         /// nil if the engine must wait for a new reading.
         func report(meeting demand: LogDemand, of account: AccountName, in term: Term?) -> LogReport? {
-            demand == .known && self.term == term && accounts.contains(account) ? report : nil
-        }
-
-        /// A new reading has failed for an account that it hasn't covered.
-        func report(_ new: LogReport, for account: AccountName) -> LogReport {
-            var report = new
-            if report.failure == nil, !accounts.contains(account) { report.failure = "No node has told its chain yet." }
-            return report
+            guard demand == .known, self.term == term, let reports, reports.covers(account) else { return nil }
+            return reports[account]
         }
     }
 
-    typealias Waiter = CheckedContinuation<LogReport, Never>
+    typealias Waiter = CheckedContinuation<LogReports, Never>
 
     let clock: any SignerClock
     let requests = AsyncStream.makeStream(of: (Request, Waiter).self)
@@ -83,18 +80,17 @@ final class LogReadings: Sendable {
 
     func report(_ demand: LogDemand, for account: AccountName, in term: Term?) async -> LogReport {
         if let report = status.report(meeting: demand, of: account, in: term) { return report }
-        let report = await ask(.read(after: clock.instant, .nothing))
-        return status.report(report, for: account)
+        return await ask(.read(after: clock.instant, .nothing))[account]
     }
 
     /// The journal has the audit log's IDs once this returns, as far as that can be read.
     func firstReport(in term: Term?) async -> LogReport {
         let known = status
         if known.term == term, let report = known.report { return report }
-        return await ask(.read(after: clock.instant - .seconds(3600), .nothing))
+        return await ask(.read(after: clock.instant - .seconds(3600), .nothing)).overall
     }
 
-    func ask(_ request: Request) async -> LogReport {
+    func ask(_ request: Request) async -> LogReports {
         await withCheckedContinuation { waiter in
             if case .terminated = requests.continuation.yield((request, waiter)) { waiter.resume(returning: .stopping) }
         }
@@ -115,9 +111,11 @@ extension AccountName {
     init(_ row: AccountRow) { self.init(chain: row.chain, address: row.sender) }
 }
 
-extension LogReport {
-    static var stopping: LogReport { LogReport(failure: "The signer is shutting down.") }
+extension LogReports {
+    static var stopping: LogReports { LogReports(LogReport(failure: "The signer is shutting down.")) }
+}
 
+extension LogReport {
     init(failure: String) {
         self.init()
         self.failure = failure
@@ -163,14 +161,12 @@ extension Payments {
         }
     }
 
-    /// What stops every address; nil before the first reading.
-    var obstacleOfLog: SignerError? { readings.status.report?.obstacle(isRestored: false) }
-
     var role: SignerHealth.Role {
         guard journal.isUsable else { return .withoutJournal }
         guard let term = journal.term else { return .standby }
         // A signer that needs a person must stay reachable for the confirmation.
-        return readings.status.term == term && obstacleOfLog?.isOf(.journalUnavailable) != true ? .sender : .comparing
+        let status = readings.status
+        return status.term == term && status.reports?.awaitsLog != true ? .sender : .comparing
     }
 
     /// A new journal can take minutes, and probes must get their responses meanwhile.

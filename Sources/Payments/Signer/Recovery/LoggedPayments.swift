@@ -48,15 +48,15 @@ struct LoggedPayments: Sendable {
     mutating func take() -> LogExtract { exchange(&extract, with: LogExtract()) }
 
     /// Whether it is about a transaction of one of the accounts.
-    func concerns(_ entry: AuditEntry) -> Bool {
+    private func concerns(_ entry: AuditEntry) -> Bool {
         LoggedEntry(entry).payer.map { payer in accounts.contains { $0.matches(payer) } } ?? false
     }
 
-    /// Whether a checkpoint with this entry may omit payments of one of the accounts. It keeps only the first entry
-    /// that names an address, also as the recipient.
-    func namesAccount(_ entry: AuditEntry) -> Bool {
-        let recipient = entry.event.facts.toWallet?.text("address")
-        return concerns(entry) || accounts.contains { $0.address == recipient }
+    /// The places among ``accounts`` of those whose payments a checkpoint with this entry may omit. It keeps only the
+    /// first entry that names an address, also as the recipient.
+    func accounts(namedIn entry: AuditEntry) -> [Int] {
+        let (payer, recipient) = (LoggedEntry(entry).payer, entry.event.facts.toWallet?.text("address"))
+        return accounts.indices.filter { accounts[$0].address == recipient || payer.map(accounts[$0].matches) == true }
     }
 
     /// Takes the next verified entry.

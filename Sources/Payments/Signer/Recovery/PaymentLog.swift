@@ -58,10 +58,15 @@ package struct PaymentLog: Sendable {
             reading.record(failure, saying: words, as: LogOutage.headRefused)
         }
         if files.isEmpty {
-            try await readFleet(after: position, upTo: head, for: log, into: &reading) { entries in
+            let named = log
+            var used: Set<AccountName> = []
+            let isDamaged = try await readFleet(after: position, upTo: head, into: &reading) { entries in
                 for entry in entries { log.add(entry) }
                 try await take(log.take())
+            } inspecting: { entry in
+                used.formUnion(named.accounts(namedIn: entry).map { accounts[$0] })
             }
+            reading.usedInArchive = isDamaged ? Set(accounts) : used
         } else {
             reading.outages += try await readFiles(upTo: head, into: &log)
             try await take(log.take())
@@ -74,10 +79,11 @@ package struct PaymentLog: Sendable {
         try await trust.attestation(beside: LogCompanions(ofFiles: files, archives: archives), at: gateway)
     }
 
+    /// - Returns: whether a checkpoint is damaged.
     private func readFleet(
-        after position: JSONValue?, upTo head: Receipt?, for log: LoggedPayments, into reading: inout LogReading,
-        _ take: LogTail.Consumer
-    ) async throws {
+        after position: JSONValue?, upTo head: Receipt?, into reading: inout LogReading, _ take: LogTail.Consumer,
+        inspecting inspect: (AuditEntry) -> Void
+    ) async throws -> Bool {
         // Without its place, the whole log is compared again.
         var known: RunAttestation?
         var tail = LogTail(after: position.flatMap { LogPosition($0) } ?? LogPosition()) { entry in
@@ -88,18 +94,21 @@ package struct PaymentLog: Sendable {
         try await tail.read(archives: archives, take)
         do {
             // A list of files is valid only at the instance that made it.
-            let client = gateway.withOwnConnection()
-            if position == nil { try await tail.passArchivedPeriods(at: client, unless: log.namesAccount) }
-            try await tail.read(from: client, take)
+            try await tail.read(from: gateway.withOwnConnection(), take, inspecting: inspect)
         } catch let failure as CommandFailure {
-            return reading.record(failure, saying: failure.sentence, as: LogOutage.logsRefused)
+            reading.record(failure, saying: failure.sentence, as: LogOutage.logsRefused)
+            return false
         }
         reading.hasNoLog = tail.hasNoLog
         reading.gaps = tail.gaps
+        reading.archived = tail.archived
         reading.outages += tail.outages
-        guard let head else { return }
-        guard tail.reaches(head) else { return reading.outages.append(.logsEndEarly) }
-        reading.position = tail.position.json
+        if let head, tail.reaches(head) {
+            reading.position = tail.position.json
+        } else if head != nil {
+            reading.outages.append(.logsEndEarly)
+        }
+        return tail.hasDamagedCheckpoint
     }
 
     /// - Returns: why the files may lack signatures.
@@ -130,9 +139,16 @@ struct LogReading: Sendable {
     var hasNoLog = false
     /// The times of the first and the last new entry.
     var period: ClosedRange<Int64>?
+    /// The archived entries that it hasn't read.
+    var archived: ArchivedPeriod?
+    /// Only these can have payments there.
+    var usedInArchive: Set<AccountName> = []
 
     /// Whether it has read all that the logs still have.
     var isWhole: Bool { outages.isEmpty && position != nil }
+
+    /// Whether nothing is missing but archived files.
+    var isComplete: Bool { isWhole && gaps.isEmpty && failure == nil }
 
     fileprivate mutating func record(
         _ error: CommandFailure, saying words: String, as outage: (_ reason: String, _ words: String) -> LogOutage

@@ -37,7 +37,7 @@ struct ReadingSchedule {
 
     /// Whether the last reading also answers a request from that time.
     ///
-    /// - Parameter key: of the bookmark, which changes with the signer's addresses.
+    /// - Parameter key: changes with the signer's addresses.
     func hasAnswered(requestAt time: Instant, accepting acceptance: LogAcceptance, key: Int64) -> Bool {
         guard acceptance == .nothing, let last else { return false }
         return last.began > time && last.key == key
@@ -52,14 +52,11 @@ struct ReadingSchedule {
     }
 
     /// - Parameter event: the journal's last one when the reading began.
-    mutating func record(
-        _ verdict: LogVerdict, key: Int64, event: Int64, from began: Instant,
-        to now: Instant
-    ) {
-        if verdict.hasCompared { hasRead = true }
+    mutating func record(_ verdicts: [LogVerdict], key: Int64, event: Int64, from began: Instant, to now: Instant) {
+        if verdicts.hasCompared { hasRead = true }
         last = (began, key, event)
         // During an outage, each reading starts at the same place, and takes longer than the last.
-        let pause = verdict.obstacle == nil ? Self.busyPause : Self.pauseAtObstacle
+        let pause = verdicts.allSatisfy(\.isSettled) ? Self.busyPause : Self.pauseAtObstacle
         nextLook = now + max(pause, began.duration(to: now) * 10)
     }
 }

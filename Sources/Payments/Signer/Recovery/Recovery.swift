@@ -97,7 +97,7 @@ struct Recovery: Sendable {
         let term = try payments.journal.requireTerm(step.term.map { Term($0) ?? -1 })
         for chain in payments.chains { _ = try await chain.context.nodes.chain() }
         _ = await payments.readings.firstReport(in: term)
-        if extract.count > 0, let failure = await payments.readings.ask(.add(extract)).failure {
+        if extract.count > 0, let failure = await payments.readings.ask(.add(extract)).overall.failure {
             throw SignerError(.journalUnavailable, failure, hint: "run renclave payments recover again")
         }
         var (isUpToDate, obstacles) = (true, [SignerError]())
@@ -115,8 +115,7 @@ struct Recovery: Sendable {
         if step.isComplete, obstacles.isEmpty {
             _ = await payments.readings.ask(.read(after: payments.clock.instant, .everything))
         }
-        let key = payments.bookmarkKey
-        let bookmark = try await payments.journal.read { try $0.bookmark(key) ?? Bookmark() }
+        let bookmark = try await payments.commonBookmark()
         return RecoveryProgress { progress in
             progress.accounts = payments.knownAccounts.map(\.name.reported)
             progress.isUpToDate = isUpToDate
@@ -171,5 +170,13 @@ extension Payments {
         }
     }
 
-    var bookmarkKey: Int64 { Bookmark.key(caller: caller, accounts: knownAccounts.map(\.name.reported)) }
+    /// Changes with those addresses.
+    var accountsKey: Int64 { Bookmark.key(caller: caller, accounts: knownAccounts.map(\.name)) }
+
+    /// From where a reading serves all of them.
+    func commonBookmark() async throws -> Bookmark {
+        let accounts = knownAccounts.map(\.name)
+        let stored = try await journal.read { try $0.bookmarks(of: accounts, caller: caller) }
+        return Bookmark(covering: stored.map(\.bookmark))
+    }
 }

@@ -55,6 +55,8 @@ package struct RecoveryRun: Sendable {
             _ = try await call(RecoveryStep { $0.requests = page })
         }
         let outages = [reading.failure].compactMap(\.self) + reading.outages.map(\.sentence)
+        let archived = reading.usedInArchive.isEmpty ? nil : reading.archived
+        let gaps = reading.gaps.map(\.sentence) + [archived?.sentence].compactMap(\.self)
         let provesAbsence = accounts.contains { $0.chain.evmID == nil }
         var conflicts: Set<String> = []
         for page in extract.signaturePages(of: RecoveryStep.pageSize) + [[]] {
@@ -66,7 +68,7 @@ package struct RecoveryRun: Sendable {
         known.advance(over: reading)
         return Outcome(
             addresses: start.accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
-            obstacles: outages + reading.gaps.map(\.sentence) + conflicts.sorted().map(Self.sentence(ofConflict:)),
+            obstacles: outages + gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
             period: known.period, term: start.term)
     }
 

@@ -36,7 +36,9 @@ extension Simulation {
     /// Events would make long runs too slow, and each comes with a commit.
     private var lastEvent: Int64 { Int64(signer.commitCount) }
 
-    var bookmark: Bookmark? { get throws { try signer.records.bookmark(Self.key) } }
+    var bookmark: Bookmark? {
+        get throws { try signer.records.bookmarks(of: follower?.accounts ?? [], caller: "").first?.bookmark }
+    }
 
     func tickFollower() throws {
         guard signer.engine != nil, let follower else { return }
@@ -51,7 +53,7 @@ extension Simulation {
     func report(for demand: LogDemand) throws -> LogReport? {
         guard let follower, let account = follower.accounts.first else { return nil }
         if let known = follower.status.report(meeting: demand, of: account, in: follower.schedule.term) { return known }
-        return try readLog().map { follower.status.report($0, for: account) }
+        return try readLog() == nil ? nil : follower.status.reports?[account]
     }
 
     /// - Parameter isAddressInUse: whether another process holds the address, so that its engine can't be reached.
@@ -60,18 +62,25 @@ extension Simulation {
     func readLog(accepting acceptance: LogAcceptance = .nothing, isAddressInUse: Bool = false) throws -> LogReport? {
         guard signer.engine != nil, let follower, let account = follower.accounts.first else { return nil }
         let (records, event) = (signer.records, lastEvent)
-        var comparison = try LogComparison(of: follower.accounts, rows: records.accounts(), key: Self.key, in: records)
+        var comparison = try LogComparison.all(of: [account], rows: records.accounts(), caller: "", in: records)[0]
+        let hasMark = try records.stopsNewAccounts()
         let (page, reading) = gateway.readLog(after: comparison.bookmark.position, of: account)
-        comparison.add(unknown: try records.unknown(in: page, caller: "", isSigning: { _ in false }, at: now), of: page)
+        let unknown = try records.unknown(in: page, isSigning: { _ in false }, at: now)
+        comparison.count(page)
         do {
-            let outcome = try add(comparison.unknown, by: follower, isAddressInUse: isAddressInUse)
-            let verdict = comparison.verdict(on: reading, after: outcome, accepting: acceptance)
-            if !isAddressInUse { try tell(verdict.report, to: verdict.covered) }
-            if let settlement = verdict.settlement { try write { try $0.store(settlement, as: Self.key, at: now) } }
+            let outcome = try add(unknown, by: follower, isAddressInUse: isAddressInUse)
+            let verdict = comparison.verdict(
+                on: reading, after: outcome, nonces: NonceEvidence(), accepting: acceptance)
+            if [verdict].hasNewDoubts { try write { try $0.storeDoubts([verdict]) } }
+            let wasStopped = follower.status.reports?.obstacles[account] != nil
+            if !isAddressInUse, verdict.isNews(for: try signer.records.accounts().first, wasStopped: wasStopped) {
+                try ask(.take(verdict.report))
+            }
+            if [verdict].needsWrite(hasMark: hasMark) { try write { try $0.store([verdict], at: now) } }
             if verdict.endsRecovery { seen["recovery", default: 0] += 1 }
             let instant = follower.instant(at: now)
-            follower.schedule.record(verdict, key: Self.key, event: event, from: instant, to: instant)
-            follower.status.take(verdict, in: follower.schedule.term)
+            follower.schedule.record([verdict], key: Self.key, event: event, from: instant, to: instant)
+            follower.status.take(LogReports([verdict]), in: follower.schedule.term)
             follower.status.trouble = verdict.trouble
             return verdict.result
         } catch is Crash {
@@ -88,9 +97,9 @@ extension Simulation {
         for step in plan.steps {
             switch step {
             case .markLoss:
-                follower.status.report = nil
+                follower.status.reports = nil
                 try write { try $0.markAsGoneBack() }
-            case .tellEngines(let report): if !isAddressInUse { try tell(report, to: follower.accounts) }
+            case .tellEngines(let report): if !isAddressInUse { try ask(.take(report)) }
             case .reportOtherJournal: seen["other journal", default: 0] += 1
             case .addRequests(let page): try write { try $0.add(page.map(ImportedRequest.init)) }
             case .addSignatures(_, let account, _) where isAddressInUse:
@@ -107,10 +116,6 @@ extension Simulation {
         let plan = try signer.plan(recovering: signatures)
         try ask(.recover(plan.payments, loggedSlots: Set(signatures.compactMap(\.slot))))
         if !plan.conflicts.isEmpty { try write { try $0.bar(plan.conflicts) } }
-    }
-
-    private func tell(_ report: LogReport, to accounts: [AccountName]) throws {
-        for _ in report.recipients(among: accounts, withRows: try signer.records.accounts()) { try ask(.take(report)) }
     }
 
     private func ask(_ request: EngineRequest<Family>) throws {

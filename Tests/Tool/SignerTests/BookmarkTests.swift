@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import LogGaps
+import Testing
+import TextFormats
+
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import Signer
+@testable import SignerAPI
+
+/// A journal with an EVM address and a Solana address, and no engines.
+private struct Follower {
+    let records: Records
+    let rows: [AccountRow]
+    var evm: AccountName { AccountName(rows[0]) }
+    var solana: AccountName { AccountName(rows[1]) }
+
+    var unexplained: NonceEvidence {
+        NonceEvidence(unexplained: UnexplainedNonce(account: evm.label, sentence: "It has used a nonce."))
+    }
+
+    init() throws {
+        let database = try SQLiteDatabase(nil)
+        try JournalSchema.create(in: database)
+        let records = Records(database: database)
+        self.records = records
+        rows = try [
+            records.account([UInt8](repeating: 1, count: 20), on: "1", startingWith: SimulatedEVM.newLedger),
+            records.account([UInt8](repeating: 2, count: 32), on: "solana", startingWith: SimulatedSolana.newLedger),
+        ]
+    }
+
+    /// - Returns: the reason of each address's obstacle.
+    @discardableResult
+    func read(
+        for accounts: [AccountName]? = nil, as caller: String = "payouts", nonces: NonceEvidence = NonceEvidence(),
+        accepting acceptance: LogAcceptance = .nothing, _ change: (inout LogReading) -> Void = { _ in }
+    ) throws -> [String?] {
+        var reading = LogReading(position: .string("end"))
+        change(&reading)
+        let verdicts = try LogComparison.all(
+            of: accounts ?? [evm, solana], rows: records.accounts(), caller: caller, in: records
+        ).map { $0.verdict(on: reading, after: ImportOutcome(), nonces: nonces, accepting: acceptance) }
+        try records.storeDoubts(verdicts)
+        try records.store(verdicts, at: Moment(milliseconds: 0))
+        return verdicts.map { $0.result.obstacle(isRestored: false)?.reason }
+    }
+}
+
+@Suite("A bookmark for each address")
+struct BookmarkTests {
+    private let gap = LogGap.end(run: "ab", lastTime: 0)
+    private let archived = ArchivedPeriod(times: 1...2)
+    private let asks = "needs_confirmation"
+
+    @Test("another chain and another caller ask nothing about an address that is already followed")
+    func addedChain() throws {
+        let follower = try Follower()
+        try follower.read(for: [follower.evm])
+        #expect(try follower.read(as: "another") { $0.gaps = [gap] } == [nil, asks])
+    }
+
+    @Test("an unread archived period stops only an address that was used, until a person vouches for it")
+    func archive() throws {
+        let follower = try Follower()
+        try follower.read()
+        let archiving = { (reading: inout LogReading) in
+            reading.archived = archived
+            reading.usedInArchive = [follower.solana]
+            reading.outages = [.silentPeer("peer")]
+        }
+        #expect(try follower.read(archiving) == [nil, asks])
+        let failure = try follower.read { $0 = LogReading(failure: "The gateway is down.") }
+        #expect(failure == [nil, "journal_unavailable"])
+        #expect(try follower.read(accepting: .named([gap.id]), archiving) == [nil, asks])
+        try follower.read(accepting: .named([archived.id, LogOutage.silentPeer("peer").id]), archiving)
+        #expect(try follower.read(archiving) == [nil, nil])
+    }
+
+    @Test("an address stays in doubt after the journal's mark has ended for another")
+    func partOfRestore() throws {
+        let follower = try Follower()
+        try follower.read()
+        try follower.records.markAsRestored()
+        #expect(try follower.read(nonces: follower.unexplained) == [nil, asks])
+        try follower.records.database.run("UPDATE accounts SET is_restored = false")
+        #expect(try !follower.records.stopsNewAccounts())
+        #expect(try follower.read(nonces: follower.unexplained) == [nil, asks])
+        let before = try follower.records.lastEvent()
+        #expect(try follower.read(nonces: follower.unexplained, accepting: .named([])) == [nil, nil])
+        #expect(try follower.records.lastEvent() == before + 1)
+    }
+
+    @Test("a new journal waits for the EVM nonces on a chain without any, and an intact one doesn't")
+    func nonces() throws {
+        let follower = try Follower()
+        #expect(try follower.read(nonces: NonceEvidence(failure: "It is down.")) == [nil, "journal_unavailable"])
+        #expect(try follower.read(nonces: follower.unexplained) == [nil, asks])
+        #expect(try follower.read(for: [follower.solana]) == [asks], "a command without the EVM chain can't end that")
+        #expect(try follower.read(nonces: NonceEvidence(explained: [follower.evm])) == [nil, nil])
+        #expect(try follower.read(nonces: follower.unexplained) == [nil, nil])
+    }
+
+    @Test("each address continues from the one bookmark that an earlier release kept for all of them")
+    func sharedRow() throws {
+        let follower = try Follower()
+        let accounts = [follower.evm, follower.solana]
+        let shared = Bookmark(position: .string("earlier"), signatureCount: 3, gaps: [gap])
+        try follower.records.database.run(
+            "INSERT INTO log_positions VALUES (?, ?)", [Bookmark.key(caller: "payouts", accounts: accounts), shared])
+        #expect(try follower.read { $0 = LogReading(failure: "It is down.") } == [nil, nil])
+        let own = try follower.records.bookmarks(of: accounts, caller: "another").map(\.bookmark)
+        #expect(own.map(\.position) == [shared.position, shared.position] && own.map(\.signatureCount) == [3, 0])
+        #expect(own.map(\.gaps) == [[gap], [gap]])
+    }
+}
