@@ -43,7 +43,7 @@ def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, r
 
 @pytest.mark.both_stores
 def test_a_new_signer_continues_the_payments_that_a_released_one_has_stored(trial, folder, stack, old, database):
-    payer = new_payer(trial, folder, stack, database, has_real_timers=True)
+    payer = new_payer(trial, folder, stack, database)
     payer.node.faults[SEND] = raising(Refusal("insufficient funds for gas * price + value"))
     with old():
         payer.start()
