@@ -89,19 +89,14 @@ struct SignedIDs: Sendable {
     ) async throws -> WalletClient.Exchange {
         let id = transaction.id
         let admission = try await journal.read { try $0.admission(of: transaction, from: account) }
-        // With a claim in the journal, readings skip the ID anyway. A logged payment must get its new attempt.
+        // Only a first signature changes what a reading makes of the ID.
         let marks = admission == .first ? payments?.readings.signingMarks : nil
         marks?.begin(id)
-        do {
-            let exchange = try await request()
-            journal.unusedIDs.remove([id])
-            try await journal.write(in: term) { try $0.record(transaction, from: account) }
-            marks?.end(id)
-            return exchange
-        } catch {
-            if marks?.end(id) == true { try await journal.write { try $0.bar([id.text]) } }
-            throw error
-        }
+        defer { marks?.end(id) }
+        let exchange = try await request()
+        journal.unusedIDs.remove([id])
+        try await journal.write(in: term) { try $0.record(transaction, from: account) }
+        return exchange
     }
 }
 

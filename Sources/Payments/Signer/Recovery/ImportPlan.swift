@@ -77,13 +77,11 @@ struct ImportPlan {
 
 extension Records {
     /// Leaves out what the journal has. A signature of the `sign` call only explains its nonce.
-    ///
-    /// - Parameter isSigning: whether a `sign` call with this ID is under way.
-    func unknown(in page: LogExtract, isSigning: (PaymentID) -> Bool, at now: Moment) throws -> LogExtract {
+    func unknown(in page: LogExtract, at now: Moment) throws -> LogExtract {
         let known = try KnownPayments(of: page, in: self)
         var rest = LogExtract()
         for var signature in page.signatures where !known.matches(signature) {
-            if let id = signature.id.map({ PaymentID($0) }), try isSigning(id) || hasSigned(id) {
+            if let id = signature.id.map({ PaymentID($0) }), try hasSigned(id) {
                 guard signature.nonce != nil else { continue }
                 signature.id = nil
                 // A payment with the same ID must not take this transaction for another ID's.

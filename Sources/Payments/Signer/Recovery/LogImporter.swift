@@ -19,9 +19,8 @@ struct LogImporter: Sendable {
     /// Leaves out what the journal has.
     func unknown(in page: LogExtract) async throws -> LogExtract {
         guard page.count > 0 else { return page }
-        return try await payments.journal.read { records in
-            try records.unknown(in: page, isSigning: payments.readings.isSigning, at: now)
-        }
+        await payments.readings.signingMarks.awaitCalls(withIDs: page.ids.map { PaymentID($0) })
+        return try await payments.journal.read { try $0.unknown(in: page, at: now) }
     }
 
     /// - Parameter checksAll: whether old signatures are looked up too.

@@ -95,10 +95,6 @@ final class LogReadings: Sendable {
             if case .terminated = requests.continuation.yield((request, waiter)) { waiter.resume(returning: .stopping) }
         }
     }
-
-    // MARK: The `sign` call
-
-    func isSigning(_ id: PaymentID) -> Bool { signingMarks.hidesSignature(withID: id) }
 }
 
 /// One address on one chain.

@@ -92,13 +92,16 @@ struct SignedIDTests {
         for slots: [Slot] in [[], [3], [3, 4]] { #expect(admission(of: new, payment(inSlots: slots)) == nil) }
     }
 
-    @Test("a call learns that a reading has skipped a signature with its ID")
-    func marks() {
-        let (marks, one, other) = (SigningMarks(), PaymentID("one"), PaymentID("other"))
-        marks.begin(one)
-        marks.begin(other)
-        #expect(marks.hidesSignature(withID: one))
-        #expect(marks.end(one) && !marks.end(other))
-        #expect(!marks.hidesSignature(withID: one))
+    @Test("a reading continues once the calls with its IDs have ended, and waits for no other")
+    func marks() async {
+        let marks = SigningMarks()
+        let (one, other) = (PaymentID("one"), PaymentID("other"))
+        for id in [one, one, other] { marks.begin(id) }
+        let reading = Task { await marks.awaitCalls(withIDs: [one, PaymentID("idle")]) }
+        for _ in 0..<2 {
+            await Task.yield()
+            marks.end(one)
+        }
+        await reading.value
     }
 }

@@ -65,7 +65,7 @@ extension Simulation {
         var comparison = try LogComparison.all(of: [account], rows: records.accounts(), caller: "", in: records)[0]
         let hasMark = try records.stopsNewAccounts()
         let (page, reading) = gateway.readLog(after: comparison.bookmark.position, of: account)
-        let unknown = try records.unknown(in: page, isSigning: { _ in false }, at: now)
+        let unknown = try records.unknown(in: page, at: now)
         comparison.count(page)
         do {
             let outcome = try add(unknown, by: follower, isAddressInUse: isAddressInUse)
