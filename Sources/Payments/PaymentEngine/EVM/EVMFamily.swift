@@ -205,7 +205,7 @@ package struct EVMFamily: ChainFamily {
         }
         guard !reply.mayHaveSpread else { return .unclear(error) }
         if rejection == .poolFull { return .poolFull(error) }
-        return .refused(error, higherFeeHelps: [.underpriced, .replacementUnderpriced, .gasTooLow].contains(rejection))
+        return .refused(error, higherFeeHelps: rejection == .underpriced || rejection == .gasTooLow)
     }
 }
 

@@ -70,7 +70,7 @@ struct Broadcaster: Sendable {
     /// Whether the node has refused it because its pool has another transaction in the slot.
     func isRefusedAsReplacement(_ slot: Slot) -> Bool {
         guard case .refused(let error, _) = entries[slot]?.delivery else { return false }
-        return error.nodeRejection == .replacementUnderpriced
+        return error.isOfReplacement
     }
 
     /// nil if nothing is known.

@@ -76,7 +76,7 @@ extension Engine {
     mutating func take(_ report: LogReport) {
         guard standing.take(report) else { return }
         importCount += 1
-        stopPaymentsWithRivals()
+        requireRepeatsAfterLostSlots()
         stopWaitingPayments(as: .stopped)
         watch.noteActivity(at: now)
         watch.hurry()

@@ -21,6 +21,7 @@ extension Engine {
         let earlier = order.variant.repeatLooksLikeNewPayment ? nil : earlier.flatMap { book[$0.key] }
         // A client repeats a payment after it has funded the wallet, for example.
         if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
+        if let earlier { noteRepeat(of: earlier, by: order) }
         if let earlier, let result = result(ofRepeating: earlier, with: order) { return reply(result, to: call) }
         enqueue(.pay(order, retry), from: call)
         // A quote takes time, so that of a plain new payment is fetched while earlier jobs run.

@@ -78,6 +78,10 @@ extension Engine {
 
     mutating func cancel(_ key: PaymentKey) throws(SignerError) {
         guard let payment = book[key] else { throw .tooLate }
+        if case .sending = payment.phase, payment.id != nil, !payment.isFinal, Family.slots.canBeTakenByOthers {
+            // Even if this cancellation fails.
+            book.update(key) { $0.review.afterLostSlot = .end }
+        }
         try requireCompleteJournal()
         switch payment.state {
         case .cancelled, .withdrawn:

@@ -18,7 +18,10 @@ extension Engine {
     func wouldOutbidOtherJournal(_ payment: Payment<Family>, in slot: Slot) -> Bool {
         // A person has asked for the cancellation, which is useless unless it wins.
         guard isPooledByOtherJournal(slot), !payment.isCancelRequested else { return false }
-        return book.occupants(of: slot).contains { $0.key != payment.key && !$0.attempt.isSent }
+        // The same goes for the payment that takes the slot of a cancelled one.
+        return book.occupants(of: slot).contains {
+            $0.key != payment.key && !$0.attempt.isSent && book[$0.key]?.isCancelRequested == false
+        }
     }
 
     /// Ends the job of a bump.
@@ -57,26 +60,30 @@ extension Engine {
             rival.transfer.flatMap(Family.slot(namedIn:)) == nil
         else { return [] }
         let losers = book.payments(in: slot).filter { payment in
-            payment.key != winner.key && payment.id != nil && !payment.isCancelRequested && payment.isSending(in: slot)
+            payment.key != winner.key && payment.id != nil && !payment.wasAskedToCancel && payment.isSending(in: slot)
         }
         return Set(losers.map(\.key))
     }
 
-    /// For a journal that went back. It may have lost that a client replaced a payment with its rival on purpose, so
-    /// only a client may continue that payment.
-    mutating func stopPaymentsWithRivals() {
-        for slot in book.watchedSlots {
-            let rivals = book.occupants(of: slot).compactMap(\.attempt.id)
-            for key in Set(rivals.flatMap { payments(losing: slot, to: $0) }) {
-                guard case .sent = book[key]?.state else { continue }
-                book.update(key) { $0.stopSending() }
-            }
+    /// For a journal that went back. It may have lost that a client replaced a sent payment on purpose.
+    mutating func requireRepeatsAfterLostSlots() {
+        guard Family.slots.canBeTakenByOthers else { return }
+        for payment in book.payments.values where payment.id != nil && payment.review.afterLostSlot == .signAgain {
+            if case .sending = payment.phase { book.update(payment.key) { $0.review.requireRepeatAfterLostSlot() } }
         }
+    }
+
+    /// A client that repeats a payment still wants it.
+    mutating func noteRepeat(of payment: Payment<Family>, by order: ClassifiedOrder<Family>) {
+        guard payment.review.afterLostSlot == .awaitRepeat, payment.effect == order.terms.effect else { return }
+        book.update(payment.key) { $0.review.afterLostSlot = .signAgain }
     }
 }
 
 extension Payment {
     var isSignedForID: Bool { id != nil || refusal?.reason == Refusal.ofSignCall.reason }
+
+    fileprivate var wasAskedToCancel: Bool { review.afterLostSlot == .end || attempts.contains { $0.isCancellation } }
 
     /// Whether its last transaction was sent in this slot. One that has ended as `replaced` stays so.
     fileprivate func isSending(in slot: Slot) -> Bool {
@@ -92,7 +99,8 @@ extension Payment where Chain: ChainFamily {
     mutating func waitAgain(isRestored: Bool, at now: Moment) {
         stopSending()
         // Only its client can choose another slot for a payment that names one.
-        let continues = !isRestored && transfer != nil && transfer.flatMap(Chain.slot(namedIn:)) == nil
+        let canChooseSlot = transfer != nil && transfer.flatMap(Chain.slot(namedIn:)) == nil
+        let continues = canChooseSlot && !isRestored && review.afterLostSlot == .signAgain
         let next = continues ? "so the signer is building a new transaction." : "so it wasn't paid. Send it again."
         phase = .waiting(
             Refusal(explanation: "A payment with another ID has taken this payment's nonce, \(next)"),
@@ -104,5 +112,5 @@ extension Payment where Chain: ChainFamily {
 extension Refusal {
     /// Marks a transaction whose ID the `sign` call keeps, so that no payment has it.
     static let ofSignCall = Refusal(
-        reason: "sign_call", explanation: "The signer's sign call has signed this transaction, but it hasn't been mined.")
+        reason: "sign_call", explanation: "The sign call has signed this transaction, but it hasn't been mined.")
 }

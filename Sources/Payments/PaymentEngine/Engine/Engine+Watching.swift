@@ -246,6 +246,7 @@ extension Payment {
             let place = attempts.contains(where: \.expires) ? "transaction" : "nonce"
             phase = .sending(Sending(problem: "A reorg removed the block that contained this payment's \(place)."))
             since = now
+        case (.sending, .unexplained) where id != nil: review.requireRepeatAfterLostSlot()
         case (.sending, .mined):
             phase = .sending(Sending())
         case (.sending, .expired) where permittedSlots == .any:

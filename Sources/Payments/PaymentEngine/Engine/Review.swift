@@ -37,6 +37,15 @@ package struct Review: Equatable, Sendable {
         case held
     }
 
+    /// What happens to a sent payment if another ID takes its slot for good.
+    package enum AfterLostSlot: String, Sendable {
+        case signAgain = "sign_again"
+        /// People may have paid it under another ID, because its outcome was unknown or its journal went back.
+        case awaitRepeat = "await_repeat"
+        /// Someone has asked to cancel it, whatever became of that.
+        case end
+    }
+
     /// For how long the gateway certainly keeps a rejection, allowing an hour for clocks that differ.
     static let retention = Duration.milliseconds(Limits.approvalMilliseconds) - .seconds(3600)
 
@@ -51,6 +60,7 @@ package struct Review: Equatable, Sendable {
     package var sentAfter: ListRejection?
     /// Set until the gateway has confirmed that its requests have left the inbox.
     package var withdrawingSince: Moment?
+    package var afterLostSlot = AfterLostSlot.signAgain
 
     package init(exposure: Exposure = .unseen, rejections: [Rejection] = []) {
         self.exposure = exposure
@@ -113,6 +123,10 @@ package struct Review: Equatable, Sendable {
 
     /// Nothing ends a hold: no budget that refills, no change of rules, no restart and no repeat.
     mutating func hold() { exposure = Exposure.held }
+
+    mutating func requireRepeatAfterLostSlot() {
+        if afterLostSlot == .signAgain { afterLostSlot = .awaitRepeat }
+    }
 
     /// Must be in the journal before a signature is requested.
     mutating func beginRequest(at now: Moment) {

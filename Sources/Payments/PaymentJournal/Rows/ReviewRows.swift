@@ -32,6 +32,12 @@ extension Review: JSONColumn {
                 at: Moment(milliseconds: list.count("list_ms")))
         }
         withdrawingSince = try fields["withdrawing_since_ms"].map { Moment(milliseconds: try $0.count()) }
+        if let word = try fields["after_lost_slot"]?.string() {
+            guard let choice = AfterLostSlot(rawValue: word) else {
+                throw JournalFault.damaged("the column review has an invalid value")
+            }
+            afterLostSlot = choice
+        }
     }
 
     var json: JSONValue {
@@ -51,6 +57,7 @@ extension Review: JSONColumn {
             "rejections": .array(written), "held_by_sender": isHeldBySender ? .bool(true) : nil,
             "sent_again": isSentAgain ? .bool(true) : nil, "sent_after": list,
             "withdrawing_since_ms": withdrawingSince.map { .number($0.milliseconds) },
+            "after_lost_slot": afterLostSlot == .signAgain ? nil : .string(afterLostSlot.rawValue),
         ])
         return switch exposure {
         case .unseen: object

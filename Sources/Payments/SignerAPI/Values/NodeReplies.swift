@@ -11,10 +11,8 @@ package enum NodeRejection: String, Sendable {
     /// A mined transaction has the nonce. That can be this one, if a forwarder sent it twice.
     case nonceTooLow = "nonce_too_low"
     case insufficientFunds = "insufficient_funds"
-    /// Any price is too low.
+    /// Any price is too low, also for a replacement.
     case underpriced
-    /// The pool has another transaction with this nonce, and the price is too low to replace it.
-    case replacementUnderpriced = "replacement_underpriced"
     /// The gas limit is below the intrinsic gas or the floor gas. On Arbitrum, that includes the data fee.
     case gasTooLow = "gas_too_low"
     /// The pool or the sender's share of it is full, or the nonce is too far ahead. This passes by itself.
@@ -49,9 +47,7 @@ package enum NodeRejection: String, Sendable {
     }
 
     /// `invalid` is last, because Nethermind puts "transaction invalid" in front of a more specific cause.
-    private static let faults: [Self] = [
-        .insufficientFunds, .replacementUnderpriced, .underpriced, .gasTooLow, .poolFull, .invalid,
-    ]
+    private static let faults: [Self] = [.insufficientFunds, .underpriced, .gasTooLow, .poolFull, .invalid]
 
     /// Older Nethermind broadcasts a transaction and then returns this error (Nethermind.TxPool/TxPool.cs).
     private static let inconclusive = ["FeeTooLowToCompete"]
@@ -65,7 +61,6 @@ package enum NodeRejection: String, Sendable {
         .alreadyKnown: ["already known"],
         .nonceTooLow: ["nonce too low"],
         .insufficientFunds: ["insufficient funds"],
-        .replacementUnderpriced: ["replacement transaction underpriced"],
         .underpriced: ["underpriced", "gas price below", "less than block base fee", "less than block blob gas fee"],
         .gasTooLow: ["intrinsic gas", "floor data gas"],
         .poolFull: [
@@ -85,8 +80,7 @@ package enum NodeRejection: String, Sendable {
     /// rejections with "INTERNAL_ERROR". "sub-pool is full" is not listed: it comes after the transaction was pooled.
     private static let erigon: [Self: [String]] = [
         .alreadyKnown: ["ALREADY_EXISTS", "existing txn with same hash", "existing tx with same hash"],
-        .replacementUnderpriced: ["could not replace existing tx"],
-        .underpriced: ["fee too low"],
+        .underpriced: ["fee too low", "could not replace existing tx"],
         .poolFull: ["spammer"],
         .invalid: [
             "invalid chain id", "gas limit is too high", "initcode too large", "RLPTooLong",
@@ -120,7 +114,7 @@ package enum NodeRejection: String, Sendable {
     /// the names in Nethermind.TxPool/AcceptTxResult.cs, such as "OldNonce".
     private static let nethermind: [Self: [String]] = [
         .nonceTooLow: ["OldNonce"],
-        .replacementUnderpriced: ["ReplacementNotAllowed"],
+        .underpriced: ["ReplacementNotAllowed"],
         .gasTooLow: ["below floor data cost"],
         .poolFull: ["NonceGap", "nonce too far in future"],
         .invalid: [
@@ -237,6 +231,13 @@ package struct ErrorText {
 
 extension SignerError {
     package var nodeRejection: NodeRejection? { nodeMessage.flatMap(NodeRejection.init(message:)) }
+
+    /// Whether the price is too low to replace another transaction with its nonce, in the words of geth, Erigon or
+    /// Nethermind. reth and Besu use those of geth.
+    package var isOfReplacement: Bool {
+        let phrases = ["replacement transaction underpriced", "could not replace existing tx", "ReplacementNotAllowed"]
+        return nodeMessage.map { ErrorText($0).contains(anyOf: phrases) } ?? false
+    }
 
     /// Whether the signer or the node has found a balance too low.
     package var lacksFunds: Bool { isOf(.insufficientFunds) || nodeRejection == .insufficientFunds }

@@ -112,10 +112,14 @@ final class EVMSigner: ScriptedSigner<SimulatedEVM> {
         gateway.lie = nil
     }
 
-    /// Another journal has a payment of 77 signed with the nonce 0, and the signer imports it from the audit log.
+    /// A payment of 77 with the nonce 0, which this signer hasn't requested.
+    static var rival: ChainTransaction {
+        ChainTransaction(id: Array(repeating: 7, count: 32), amount: 77, isToken: false, price: 4 * gwei, tip: gwei)
+    }
+
+    /// The signer imports that from the audit log.
     func importRival(_ id: String?, isOfSignCall: Bool = false) throws -> ChainTransaction {
-        let rival = ChainTransaction(
-            id: Array(repeating: 7, count: 32), amount: 77, isToken: false, price: 4 * gwei, tip: gwei)
+        let rival = Self.rival
         chain.noteSignature(of: rival)
         var signature = LoggedSignature<EVMFamily>(
             id: id, note: nil, time: now, slot: 0, transaction: rival.id, isCancellation: false, effect: nil,

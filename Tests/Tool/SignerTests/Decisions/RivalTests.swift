@@ -63,6 +63,32 @@ struct RivalTests {
         #expect(try await signer.settle() == [77])
     }
 
+    @Test("neither is one whose cancellation came too late, also after a restart")
+    func cancelledTooLate() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("invoice", of: 1)
+        signer.mine(try signer.importRival("other"))
+        try await signer.wait()
+        await #expect(throws: SignerError.self) { try await signer.cancel("invoice") }
+        try await signer.restart()
+        try await signer.settle()
+        try await signer.wait(until: "invoice", is: .replaced)
+    }
+
+    @Test("a payment whose outcome was unknown waits for its client, who may have paid it under another ID")
+    func unknownOutcome() async throws {
+        let signer = try await EVMSigner(stuckAfter: .seconds(10))
+        try await signer.order("invoice", of: 1)
+        signer.chain.noteSignature(of: EVMSigner.rival)
+        signer.mine(EVMSigner.rival)
+        try await signer.wait()
+        signer.passBlocks(signer.finality)
+        try await signer.wait(until: "invoice", is: .outcomeUnknown)
+        _ = try signer.importRival("other")
+        try await signer.wait(until: "invoice", is: .waiting)
+        #expect(try await signer.settle() == [77] && signer.gateway.signed.count == 1)
+    }
+
     @Test("a payment whose client named the nonce waits for that client")
     func namedNonce() async throws {
         let signer = try await EVMSigner()
