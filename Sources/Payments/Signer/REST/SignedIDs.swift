@@ -88,14 +88,14 @@ struct SignedIDs: Sendable {
         _ request: () async throws -> WalletClient.Exchange
     ) async throws -> WalletClient.Exchange {
         let id = transaction.id
-        let admission = try await journal.read { try $0.admission(of: transaction, from: account) }
-        // Only a first signature changes what a reading makes of the ID.
-        let marks = admission == .first ? payments?.readings.signingMarks : nil
+        _ = try await journal.read { try $0.admission(of: transaction, from: account) }
+        let marks = payments?.readings.signingMarks
         marks?.begin(id)
         defer { marks?.end(id) }
         let exchange = try await request()
         journal.unusedIDs.remove([id])
-        try await journal.write(in: term) { try $0.record(transaction, from: account) }
+        let signed = try exchange[WalletCalls.answer.transactionID].flatMap { ChainName.transactionID(in: $0) }
+        try await journal.write(in: term) { try $0.record(transaction, as: signed, from: account) }
         return exchange
     }
 }
@@ -119,26 +119,47 @@ private struct WalletIdentity: Equatable {
     }
 }
 
+/// Beside its claims, which have at most 32 bytes, an ID has a longer row for each transaction that can expire.
+extension [UInt8] {
+    fileprivate static func row(for transaction: TransactionID) -> [UInt8] { [1] + transaction }
+
+    fileprivate var isTransactionRow: Bool { count > 32 }
+}
+
 extension Records {
     /// - Parameter account: nil unless the signer has a node for the transaction's address.
     func admission(
         of transaction: IdentifiedTransaction, from account: AccountName?
     ) throws -> IdentifiedTransaction.Admission {
-        let rows = try database.run("SELECT claim FROM signed_ids WHERE id = ?", [transaction.id.text])
-        let claims: [[UInt8]] = try rows.map { try $0["claim"] }
+        let claims = try signedRows(of: transaction.id).filter { !$0.isTransactionRow }
         let earlier = try report(withID: transaction.id, caller: nil)
         return try transaction.admission(
             after: claims, earlier?.payment, isOfSameAccount: earlier.map { AccountName($0.account) } == account)
     }
 
     /// Call it once the transaction is signed, and before the client gets it. It throws if the client must not.
-    func record(_ transaction: IdentifiedTransaction, from account: AccountName?) throws {
+    func record(_ transaction: IdentifiedTransaction, as signed: TransactionID?, from account: AccountName?) throws {
+        let id = transaction.id
         switch try admission(of: transaction, from: account) {
-        case .first: try recordSignature(of: transaction.id, claim: transaction.claim)
+        case .first: try recordSignature(of: id, claim: transaction.claim)
         case .replacesExpired:
-            try database.run("UPDATE signed_ids SET claim = ? WHERE id = ?", [transaction.claim, transaction.id.text])
-        case .sameClaim, .joinsLoggedPayment: break
+            let sql = "UPDATE signed_ids SET claim = ? WHERE id = ? AND length(claim) <= 32"
+            try database.run(sql, [transaction.claim, id.text])
+        case .sameClaim: break
+        case .joinsLoggedPayment: return
         }
+        if let signed, transaction.network != .ethereum { try recordSignature(of: id, claim: .row(for: signed)) }
+    }
+
+    /// Whether the `sign` call has returned transactions for the ID, but not this one. Another journal, or a later
+    /// state of this one, has then rebuilt it, so the last one here is no longer the last.
+    func hasSignedOnlyOthers(than transaction: TransactionID, for id: PaymentID) throws -> Bool {
+        let returned = try signedRows(of: id).filter(\.isTransactionRow)
+        return !returned.isEmpty && !returned.contains(.row(for: transaction))
+    }
+
+    private func signedRows(of id: PaymentID) throws -> [[UInt8]] {
+        try database.run("SELECT claim FROM signed_ids WHERE id = ?", [id.text]).map { try $0["claim"] }
     }
 
     /// For a signature that is no attempt of a payment in the journal.

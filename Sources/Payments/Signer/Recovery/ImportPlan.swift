@@ -81,7 +81,7 @@ extension Records {
         let known = try KnownPayments(of: page, in: self)
         var rest = LogExtract()
         for var signature in page.signatures where !known.matches(signature) {
-            if let id = signature.id.map({ PaymentID($0) }), try hasSigned(id) {
+            if let id = signature.id.map({ PaymentID($0) }), try isOfSignCall(signature, with: id) {
                 guard signature.nonce != nil else { continue }
                 signature.id = nil
                 // A payment with the same ID must not take this transaction for another ID's.
@@ -93,6 +93,15 @@ extension Records {
         let waits = page.waits(at: now).filter { !known.wasInInbox($0.id) && !known.isPaid($0.id) }
         rest.requests = page.rejections + waits
         return rest
+    }
+
+    /// Otherwise it becomes a payment, and the `sign` call refuses that ID from then on.
+    private func isOfSignCall(_ signature: RecoveredSignature, with id: PaymentID) throws -> Bool {
+        guard try hasSigned(id) else { return false }
+        guard signature.nonce == nil, let transaction = ChainName.transactionID(in: signature.transaction) else {
+            return true
+        }
+        return try !hasSignedOnlyOthers(than: transaction, for: id)
     }
 
     /// - Parameter intactSince: since when the journal is known to have lost nothing, by the signer's clock. The

@@ -83,6 +83,25 @@ struct SignedIDTests {
         #expect(admission(of: rebuilt, payment(inSlots: [0])) == nil)
     }
 
+    @Test("a rebuild that only the audit log has is imported, unlike the call's own transactions")
+    func rebuiltElsewhere() throws {
+        let records = Records(database: try SQLiteDatabase(nil))
+        try JournalSchema.create(in: records.database)
+        let ids: [TransactionID] = (1...3).map { Array(repeating: $0, count: 64) }
+        try records.record(transaction(Self.solana(blockhash: 1), on: "solana"), as: ids[0], from: nil)
+        let second = try transaction(Self.solana(blockhash: 2), on: "solana", replacing: Self.solana(blockhash: 1))
+        try records.record(second, as: ids[1], from: nil)
+        #expect(try records.admission(of: second, from: nil) == .sameClaim)
+        let logged = ids.map { id in
+            RecoveredSignature {
+                $0.id = "a"
+                $0.transaction = Base58.usual.encode(id)
+            }
+        }
+        let unknown = try records.unknown(in: LogExtract(signatures: logged), at: Moment(milliseconds: 0))
+        #expect(unknown.signatures == [logged[2]])
+    }
+
     @Test("a payment's ID is signed only for the one nonce that the audit log shows for the same address")
     func logged() throws {
         let new = try transaction(Self.evm(nonce: 4), on: "ethereum")
