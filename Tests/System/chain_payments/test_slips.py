@@ -2,61 +2,46 @@
 # Copyright (c) the renclave authors
 """Whatever an operator does to the journal, each ID is mined once. The chains alone are the judge."""
 
+import collections
 import concurrent.futures
 import contextlib
 import json
 import random
 import shutil
 import sqlite3
-import threading
 
 import pytest
-from chain_payer import TRX
+from chain_payer import TRX, ChainOffice
 from evm import ETHER
-from instances import PATIENCE
+from instances import wait_until
+from invoices import CHAINS, Invoices, Laptop, Program
+from overlap import Overlap
 from payer import SUBJECTS
+from planted_build import plant_in_gateway
 from run_length import run_length
 from solana_cluster import SOL
-from solders.keypair import Keypair
-from tronpy.keys import to_base58check_address
 
 SEEDS = range(run_length(short=1, long=20, variable="RENCLAVE_SLIP_SEEDS"))
-ROWS, CHAINS = 10, ("evm", "solana", "tron")
+ROWS = 12
 
 
-class Invoices:
-    """Each pays one hundredth of a coin to a recipient of its own."""
+class OfficeWithSecondCaller(ChainOffice):
+    def __init__(self, members, instance):
+        members.callers.append(json.loads(members.company.run("", "renclave caller create second").stdout))
+        super().__init__(members, instance)
 
-    def __init__(self, payer):
-        self.payer = payer
-        payer.solana.fund()
-        payer.tron.fund()
+    def load(self, *more, **names):
+        second = {"callers": ["second"], "seed_types": ["hot"]}
+        super().load(
+            SUBJECTS | second | {"name": "second ETH", "max_value": "1 ETH"},
+            second | {"name": "second SOL", "chain": "solana", "max_value": "1 SOL", "max_fee": "0.005 SOL"},
+            second | {"name": "second TRX", "chain": "tron", "max_value": "1 TRX", "max_fee": "40 TRX"}, *more, **names)
 
-    def order(self, chain, number):
-        to, coin = {"evm": (f"0x{number + 1000:040}", "ETH"),
-                    "solana": (str(Keypair.from_seed(number.to_bytes(32)).pubkey()), "SOL"),
-                    "tron": (to_base58check_address(b"\x41" + (number + 1000).to_bytes(20)), "TRX")}[chain]
-        return {"id": f"{chain} {number} of {self.payer.wallet['seed_data']}", "to": to, "amount": f"0.01 {coin}"}
 
-    def times_paid(self, chain, number):
-        payer, to = self.payer, self.order(chain, number)["to"]
-        if chain == "evm":
-            with payer.node.lock:
-                return payer.node.chain.balance(to) / (ETHER // 100)
-        return payer.solana.coins(to) / (SOL // 100) if chain == "solana" else payer.tron.coins(to) / 10**4
-
-    @contextlib.contextmanager
-    def mining(self):
-        with self.payer.mining(self.payer.node.mine, self.payer.solana.mine_quickly, self.payer.tron.mine_quickly):
-            yield
-
-    def settle(self, signer, rows):
-        """The backend repeats every ID until it is final."""
-        def is_final(row):
-            return (signer.ask("payments", self.order(*row))[1] or {}).get("final")
-
-        for row in rows:
-            self.payer.until(f"{row} is final", lambda row=row: is_final(row))
+@pytest.fixture(scope="module")
+def office(share, ceremony):
+    shared = share(ceremony, LOG_LEVEL="info")
+    return OfficeWithSecondCaller(shared.members, shared.instance)
 
 
 def copy_journal(source, target):
@@ -71,13 +56,13 @@ def copy_journal(source, target):
 class Machine:
     """A signer with a journal of its own."""
 
-    def __init__(self, payer, folder):
-        self.payer, self.state, self.snapshot = payer, folder, folder.with_suffix(".snapshot")
+    def __init__(self, payer, folder, caller="payouts"):
+        self.payer, self.state, self.snapshot, self.caller = payer, folder, folder.with_suffix(".snapshot"), caller
         self.start()
         copy_journal(self.state, self.snapshot)
 
     def start(self):
-        self.signer = self.payer.another_signer(RENCLAVE_SIGNER_STATE=str(self.state))
+        self.signer = self.payer.another_signer("--caller", f"{self.caller}.pem", RENCLAVE_SIGNER_STATE=str(self.state))
 
     def kill(self):
         self.signer.process.kill()
@@ -134,41 +119,146 @@ class Sweeps:
         machine.start()
 
 
-def storm(payer, folder, seed):
-    """Two signers get every ID at once, and suffer slips meanwhile. Return how often each ID was mined."""
-    payer.start().stop()
-    dice, invoices = random.Random(seed), Invoices(payer)
-    sweeps, swept = Sweeps(payer, invoices), [(chain, ROWS) for chain in CHAINS]
-    machines = [Machine(payer, folder / name) for name in ("one", "two")]
-    rows = [(chain, number) for number in range(ROWS) for chain in CHAINS]
-    kinds = ["snapshot", "restore", "empty", "copy", "kill"] * 2 + swept
-    slips = dice.sample(kinds + [None] * (len(rows) - len(kinds)), len(rows))
-    with invoices.mining(), concurrent.futures.ThreadPoolExecutor(4) as pool:
-        for place, (row, slip) in enumerate(zip(rows, slips, strict=True)):
-            wanted = [row, rows[dice.randrange(place + 1)]]
-            calls = [pool.submit(each.signer.ask, "payments", invoices.order(*one))
-                     for one in wanted for each in machines]
+class Storm:
+    """Two signers with different callers get every ID, and suffer slips meanwhile. A laptop and a program pay some too.
+
+    The rows 0 and 1 of a chain have equal transfers, as do 2 and 3, and so on.
+    """
+
+    def __init__(self, payer, folder, stack, seed=0):
+        payer.start().stop()
+        self.payer, self.dice, self.invoices = payer, random.Random(seed), Invoices(payer, equals=2)
+        self.sweeps, self.swept = Sweeps(payer, self.invoices), [(chain, ROWS) for chain in CHAINS]
+        self.machines = [Machine(payer, folder / "one"), Machine(payer, folder / "two", "second")]
+        self.program, self.laptop = Program(self.invoices), Laptop(self.invoices, folder / "laptop", stack)
+        self.pairs = [[(chain, number), (chain, number + 1)] for number in range(0, ROWS, 2) for chain in CHAINS]
+        self.pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(6))
+        self.claims = collections.defaultdict(set)  # the transactions that anyone has reported as a row's mined one
+
+    def run(self):
+        overlap = self.collide()
+        with self.invoices.mining():
+            self.await_laptop()
+            self.settle(self.machines[0], [pair[0] for pair in self.pairs[:3]])
+            assert len(overlap.chains) == 3
+            self.rage()
+            self.await_laptop()
+            for machine in self.machines:
+                self.settle(machine, [row for pair in self.pairs for row in pair] + self.swept)
+        self.judge()
+
+    def ask(self, machine, row):
+        return machine.signer.ask("payments", self.invoices.order(*row))[1] or {}
+
+    def sign(self, machine, row):
+        assert self.program.pay(machine.signer, row) in (None, "id_conflict", "busy", "journal_unavailable")
+
+    def collide(self):
+        """On each chain, three journals ask at the same moment: two for one ID, and the laptop for an equal one."""
+        overlap, (one, two), pairs = Overlap(self.payer.gateway, 3), self.machines, self.pairs[:3]
+        self.laptop.send([pair[1] for pair in pairs])
+        calls = [self.pool.submit(way, machine, pair[0])
+                 for pair in pairs for way, machine in ((self.ask, one), (self.sign, two))]
+        for call in calls:
+            call.result()
+        return overlap
+
+    def rage(self):
+        """In each step, the signers get a pair in opposite orders, and an earlier row again."""
+        dice, machines, steps = self.dice, self.machines, range(len(self.pairs))
+        kinds = ["snapshot", "restore", "empty", "copy", "kill"] * 2 + self.swept
+        slips = dice.sample(kinds + [None] * (len(steps) - len(kinds)), len(steps))
+        signed = [step for first in (3, 4, 5) for step in dice.sample(steps[first::3], 2)]
+        sent = dice.choice(steps[3:-3])
+        for step, pair, slip in zip(steps, self.pairs, slips, strict=True):
+            if step == sent:
+                self.laptop.send([row for each in self.pairs[step - 1:step + 3] for row in each])
+            again = dice.choice(dice.choice(self.pairs[:step + 1]))
+            orders = [*zip(machines * 3, [*pair, *pair[::-1], again, again], strict=True)]
+            # The program comes first, or while the signers work.
+            early = dice.choice([0, len(orders)]) if step in signed else len(orders)
+            calls = [self.pool.submit(self.ask, *each) for each in orders[:early]]
+            if step in signed:
+                with self.invoices.blocks:
+                    self.sign(dice.choice(machines), pair[0])
+            calls += [self.pool.submit(self.ask, *each) for each in orders[early:]]
             concurrent.futures.wait(calls[:dice.randrange(len(calls))])
-            if slip in swept:
-                sweeps.slip(*dice.sample(machines, 2), slip)
+            if slip in self.swept:
+                self.sweeps.slip(*dice.sample(machines, 2), slip)
             elif slip:
                 one, other = dice.sample(machines, 2)
                 one.slip(slip, other)
             concurrent.futures.wait(calls)
-        for machine in machines:
-            invoices.settle(machine.signer, rows + swept)
-    return [invoices.times_paid(*row) for row in rows + swept]
+
+    def await_laptop(self):
+        def has_ended():
+            self.require_no_excess()
+            return self.laptop.has_ended
+
+        try:
+            wait_until("the laptop has paid its list", has_ended)
+        except Exception as error:
+            error.add_note(self.laptop.remarks)
+            raise
+        for row, transaction in self.laptop.paid().items():
+            self.claims[row].add(transaction)
+
+    def settle(self, machine, rows):
+        """The backend repeats each ID until it's final. A journal refuses one that its `sign` call has had."""
+        for row in rows:
+            seen = {}
+
+            def is_settled(row=row):
+                nonlocal seen
+                seen = self.ask(machine, row)
+                return seen.get("final") or (row in self.program.tried and seen.get("reason") == "id_conflict")
+
+            try:
+                self.payer.until(f"{row} is final", is_settled)
+            except Exception as error:
+                error.add_note(f"last seen: {seen}")
+                raise
+            if seen.get("final"):
+                assert seen["state"] == "mined", seen
+                self.claims[row].add(seen["transaction_id"])
+        self.require_no_excess()
+
+    def require_no_excess(self):
+        for pair in self.pairs:
+            assert self.invoices.times_paid(*pair[0]) <= 2, f"an ID of {pair} was mined twice"
+
+    def judge(self):
+        """Each recipient has got one transaction for each of its IDs, and each ID claims a different one of them."""
+        for row, transaction in self.program.sent.items():
+            self.claims[row].add(transaction)
+        for rows in self.pairs + [[row] for row in self.swept]:
+            claims, mined = {row: self.claims[row] for row in rows}, self.invoices.transactions(*rows[0])
+            assert all(len(each) == 1 for each in claims.values()), f"not one transaction for each ID: {claims}"
+            assert len(set.union(*claims.values())) == len(rows), f"two IDs claim one transaction: {claims}"
+            assert set.union(*claims.values()) == set(mined) and self.invoices.times_paid(*rows[0]) == len(rows)
 
 
 @pytest.mark.random
 @pytest.mark.parametrize("seed", SEEDS)
-def test_in_a_storm_of_slips_each_id_is_mined_once_and_needs_no_person(payer, folder, seed):
-    assert storm(payer, folder, seed) == [1] * 3 * (ROWS + 1)
+def test_in_a_storm_of_slips_each_id_is_mined_once_and_needs_no_person(payer, folder, stack, seed):
+    Storm(payer, folder, stack, seed).run()
 
 
-def test_the_storm_pays_twice_if_the_gateway_checks_no_positions(payer, folder):
+def test_the_storm_pays_twice_if_the_gateway_checks_no_positions(payer, folder, stack):
     payer.gateway.HEADERS = ("Authorization",)
-    assert max(storm(payer, folder, 0)) == 2
+    with pytest.raises(AssertionError, match="mined twice"):
+        Storm(payer, folder, stack).run()
+
+
+def test_the_storm_pays_twice_if_the_gateway_admits_several_requests_for_an_address(payer, folder, stack):
+    instance = payer.office.instance
+    plant_in_gateway(folder, "GatewayAPI", "LogFloors", "!turns.contains(key)", "true")
+    stack.callback(instance.restart, "gateway")
+    stack.callback(instance.commands.update, gateway=instance.commands["gateway"])
+    instance.commands["gateway"] = [folder / "renclave-host"]
+    instance.restart("gateway")
+    with pytest.raises(AssertionError, match="mined twice"):
+        Storm(payer, folder, stack).run()
 
 
 @pytest.mark.parametrize("slip", ["restore", "empty", "second journal"])
@@ -187,21 +277,6 @@ def test_a_paid_id_is_not_paid_again_after_a_slip(payer, folder, slip):
     assert (payer.restorations(), payer.metric("second_journal")) == ((0, 1) if slip == "second journal" else (1, 0))
 
 
-def release_together(gateway):
-    """The first two requests for a signature that have a position reach the gateway together."""
-    answer, barrier, places = gateway.answer, threading.Barrier(2, timeout=PATIENCE), threading.Semaphore(2)
-
-    def hold(method, path, headers, body):
-        if path == "/sign" and json.loads(body).get("dry_run"):
-            del headers["Renclave-Position"]  # or one journal would be refused before it requests a signature
-        elif len(headers.get("Renclave-Position", "").split()) > 2 and places.acquire(blocking=False):
-            barrier.wait()
-        return answer(method, path, headers, body)
-
-    gateway.answer = hold
-    return barrier
-
-
 @pytest.mark.parametrize("name", CHAINS)
 def test_two_ids_with_equal_transfers_in_two_journals_are_both_paid(payer, folder, name):
     payer.start().stop()
@@ -209,7 +284,7 @@ def test_two_ids_with_equal_transfers_in_two_journals_are_both_paid(payer, folde
     signers = [Machine(payer, folder / each).signer for each in ("one", "two")]
     order = invoices.order(name, 0)
     orders = [order | {"id": f"{each} {order['id']}"} for each in "ab"]
-    barrier = release_together(payer.gateway)
+    overlap = Overlap(payer.gateway, 2)
 
     def pay(signer, order):
         return signer.ask("payments", order)[1]
@@ -220,7 +295,7 @@ def test_two_ids_with_equal_transfers_in_two_journals_are_both_paid(payer, folde
         payer.until("both are final", lambda: all(each.get("final") for each in map(pay, signers, orders)))
     paid = [*map(pay, signers, orders)]
     assert [each["state"] for each in paid] == ["mined"] * 2 and len({each["transaction_id"] for each in paid}) == 2
-    assert invoices.times_paid(name, 0) == 2 and not barrier.broken
+    assert invoices.times_paid(name, 0) == 2 and overlap.chains
 
 
 def test_rows_of_two_journals_take_turns_without_waiting_for_a_block(payer, folder):

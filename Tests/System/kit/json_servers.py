@@ -69,11 +69,15 @@ class HostileGateway(JSONServer):
         """`bodies` without the paths that a signer with a node also calls on timers."""
         return [(path, body) for path, body in self.bodies if not path.startswith(self.TIMED)]
 
+    def forward(self, method, path, body, headers):
+        status, _, answer = ask(self.instance.port, method, path, body or None, headers)
+        return status, answer
+
     def answer(self, method, path, headers, body):
         self.bodies.append((path, body))
         if refusal := (403, "wrong_role") if self.hides_log and path.startswith("/audit/") else self.refusals.get(path):
             status, reason = refusal
             return status, json.dumps({"error": "It is refused.", "code": status, "reason": reason}).encode()
         passed = {name: headers[name] for name in self.HEADERS if name in headers}
-        status, _, answer = ask(self.instance.port, method, path, body or None, passed)
+        status, answer = self.forward(method, path, body, passed)
         return status, json.dumps(self.changes[path](json.loads(answer))).encode() if path in self.changes else answer

@@ -7,20 +7,18 @@ module, and link it with the debug build's other modules.
 """
 
 import concurrent.futures
-import json
 import os
 import re
-import shlex
 import subprocess
 
 import pytest
 from instances import ROOT
+from planted_build import compiler_flags, description, linked_objects
 from spin_models import IS_LONG
 
 pytestmark = pytest.mark.random
 __test__ = IS_LONG
 
-BUILD = ROOT / ".build/debug"
 PAYMENTS = ROOT / "Sources/Payments"
 MODULES = {each.name for each in PAYMENTS.iterdir() if any(each.rglob("*.swift"))}
 PAYMENTS_PER_SEED = 200
@@ -177,18 +175,14 @@ def sources():
 
 def build(texts, folder):
     """Uses the flags and objects with which SwiftPM has built the tests."""
-    commands = json.loads((BUILD / "description.json").read_text())
-    flags = next(each for each in commands["swiftCommands"].values() if each["moduleName"] == "SignerTests")
-    kept = re.findall(r"(-Xcc|-enable-upcoming-feature|-package-name|-swift-version|-module-cache-path)\n(.*)",
-                      "\n".join(flags["otherArguments"]))
-    modules = set(commands["targetDependencyMap"]["Signer"]) - MODULES | {"VectorKit"}
-    listed = shlex.split((BUILD / "renclavePackageTests.product/Objects.LinkFileList").read_text())
-    objects = [each for each in listed if any(f"/debug/{module}.build/" in each for module in modules)]
+    modules = set(description()["targetDependencyMap"]["Signer"]) - MODULES | {"VectorKit"}
+    objects = [each for each in linked_objects("renclavePackageTests")
+               if any(f"/debug/{module}.build/" in each for module in modules)]
     for name, text in texts.items():
         (folder / f"{name}.swift").write_text(text)
-    subprocess.run(["swiftc", "-O", "-wmo", "-parse-as-library", "-suppress-warnings", "-module-name", "Simulated",
-                    "-I", flags["importPath"], *sum(kept, ()), *folder.glob("*.swift"), *objects, "-use-ld=lld",
-                    "-lstdc++", "-lsecp256k1", "-lcrypto", "-o", folder / "simulate"], check=True)
+    subprocess.run(["swiftc", "-O", "-wmo", "-module-name", "Simulated", *compiler_flags("SignerTests"),
+                    *folder.glob("*.swift"), *objects, "-use-ld=lld", "-lstdc++", "-lsecp256k1", "-lcrypto", "-o",
+                    folder / "simulate"], check=True)
 
 
 def violation(program, first, end, fault=0, chain="evm"):
