@@ -4,6 +4,7 @@
 import Contract
 import NodeCache
 package import SignerAPI
+import TextFormats
 
 // What the readings of the audit log mean for the jobs and the payments. `LogStanding.swift` decides.
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
 import Contract
 import Networks
 import Testing
@@ -85,8 +86,9 @@ struct SignedIDTests {
 
     @Test("a rebuild that only the audit log has is imported, unlike the call's own transactions")
     func rebuiltElsewhere() throws {
-        let records = Records(database: try SQLiteDatabase(nil))
-        try JournalSchema.create(in: records.database)
+        let database = try SQLiteDatabase(nil)
+        try JournalSchema.create(in: database)
+        let records = Records(database: database)
         let ids: [TransactionID] = (1...3).map { Array(repeating: $0, count: 64) }
         try records.record(transaction(Self.solana(blockhash: 1), on: "solana"), as: ids[0], from: nil)
         let second = try transaction(Self.solana(blockhash: 2), on: "solana", replacing: Self.solana(blockhash: 1))
