@@ -22,6 +22,8 @@ package struct RecoveredPayment<Chain: ChainTypes>: Sendable {
     package var isOld = false
     /// Whether it has no ID only because the `sign` call keeps that.
     package var isOfSignCall = false
+    /// Whether the log has its ID with other terms than the journal's open payment.
+    package var isDisputed = false
 
     package init(
         id: String?, note: String?, effect: [UInt8], transfer: Chain.Transfer?, summary: PaymentSummary,
@@ -102,6 +104,7 @@ extension Engine {
                 explanation: "The audit log shows that a cancellation was signed for this payment.")
         }
         book.save(payment)
+        if recovered.isDisputed { neverSignAgain(payment) }
     }
 
     /// Gives a logged attempt's transaction and slot to its payment.

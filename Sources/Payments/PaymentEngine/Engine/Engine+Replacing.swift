@@ -30,6 +30,7 @@ extension Engine {
         if case .mined(let receipt) = payment.state, payment.effect == order.terms.effect {
             return finish(.success(.transaction(receipt.transaction)))
         }
+        if payment.effect != order.terms.effect { neverSignAgain(payment) }
         try signReplacement(for: .replace(order.terms, payment))
     }
 
@@ -78,10 +79,8 @@ extension Engine {
 
     mutating func cancel(_ key: PaymentKey) throws(SignerError) {
         guard let payment = book[key] else { throw .tooLate }
-        if case .sending = payment.phase, payment.id != nil, !payment.isFinal, Family.slots.canBeTakenByOthers {
-            // Even if this cancellation fails.
-            book.update(key) { $0.review.afterLostSlot = .end }
-        }
+        // Even if this cancellation fails.
+        neverSignAgain(payment)
         try requireCompleteJournal()
         switch payment.state {
         case .cancelled, .withdrawn:

@@ -73,9 +73,20 @@ extension Engine {
         }
     }
 
-    /// A client that repeats a payment still wants it.
+    /// A sent payment then ends as `replaced` if it loses its slot.
+    mutating func neverSignAgain(_ payment: Payment<Family>) {
+        guard Family.slots.canBeTakenByOthers, case .sending = payment.phase, payment.id != nil, !payment.isFinal else {
+            return
+        }
+        book.update(payment.key) { $0.review.afterLostSlot = .end }
+    }
+
+    /// A client that repeats a payment still wants it. But while its outcome is unknown, people may yet pay it under
+    /// another ID.
     mutating func noteRepeat(of payment: Payment<Family>, by order: ClassifiedOrder<Family>) {
-        guard payment.review.afterLostSlot == .awaitRepeat, payment.effect == order.terms.effect else { return }
+        guard payment.review.afterLostSlot == .awaitRepeat, payment.effect == order.terms.effect,
+            payment.state.name != .outcomeUnknown
+        else { return }
         book.update(payment.key) { $0.review.afterLostSlot = .signAgain }
     }
 }

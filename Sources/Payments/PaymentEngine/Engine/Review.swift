@@ -42,7 +42,7 @@ package struct Review: Equatable, Sendable {
         case signAgain = "sign_again"
         /// People may have paid it under another ID, because its outcome was unknown or its journal went back.
         case awaitRepeat = "await_repeat"
-        /// Someone has asked to cancel it, whatever became of that.
+        /// Someone has asked to cancel it, whatever became of that, or the audit log has its ID with other terms.
         case end
     }
 

@@ -88,7 +88,7 @@ extension Records {
                 continue
             }
         }
-        plan.payments = plan.payments.filter { !$0.attempts.isEmpty } + withoutID
+        plan.payments = plan.payments.filter { !$0.attempts.isEmpty || $0.isDisputed } + withoutID
         return plan
     }
 
@@ -154,6 +154,7 @@ extension RecoveredPayment {
         isOld = isOld && signature.isOld
         let own = earlier?.effect ?? effect
         guard own.isEmpty || signature.effect ?? own == own else {
+            isDisputed = earlier?.isOpen == true
             guard earlier != nil, earlier?.firstTransaction == nil, !known.contains(where: { $0.status == .abandoned })
             else { return false }
             attempts.append(Attempt(slot: attempt.slot, transaction: nil, isCancellation: false, status: .abandoned))

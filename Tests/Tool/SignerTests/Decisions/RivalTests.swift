@@ -6,6 +6,7 @@ import Intent
 import Testing
 
 @testable import PaymentEngine
+@testable import PaymentJournal
 @testable import SignerAPI
 
 @Suite("A transaction from the audit log that has a payment's nonce")
@@ -75,6 +76,30 @@ struct RivalTests {
         try await signer.wait(until: "invoice", is: .replaced)
     }
 
+    @Test("neither is one whose cancellation by its nonce has failed")
+    func cancelledByNonce() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("invoice", of: 1)
+        signer.node.faults.limits = 100
+        let call = try signer.beginCall(value: 0, to: SimulatedEVM.address, EVMSigner.nonce(0))
+        await #expect(throws: SignerError.self) { try await signer.reply(to: call).get() }
+        signer.node.faults.limits = 0
+        try await letWin(signer.importRival("other"), at: signer)
+        #expect(try signer.payment("invoice").state == .replaced && signer.gateway.signed.count == 1)
+    }
+
+    @Test("neither is one whose ID the audit log has with other terms")
+    func disputed() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("invoice", of: 1)
+        try signer.recover(
+            LoggedSignature(
+                id: "invoice", note: nil, time: signer.now, slot: 1, transaction: [9], isCancellation: false,
+                effect: [9], transfer: nil, summary: PaymentSummary()))
+        try await letWin(signer.importRival("other"), at: signer)
+        #expect(try signer.payment("invoice").state == .replaced && signer.gateway.signed.count == 1)
+    }
+
     @Test("a payment whose outcome was unknown waits for its client, who may have paid it under another ID")
     func unknownOutcome() async throws {
         let signer = try await EVMSigner(stuckAfter: .seconds(10))
@@ -84,6 +109,7 @@ struct RivalTests {
         try await signer.wait()
         signer.passBlocks(signer.finality)
         try await signer.wait(until: "invoice", is: .outcomeUnknown)
+        try await signer.order("invoice", of: 1)
         _ = try signer.importRival("other")
         try await signer.wait(until: "invoice", is: .waiting)
         #expect(try await signer.settle() == [77] && signer.gateway.signed.count == 1)
