@@ -36,13 +36,14 @@ private struct Follower {
     @discardableResult
     func read(
         for accounts: [AccountName]? = nil, as caller: String = "payouts", nonces: NonceEvidence = NonceEvidence(),
-        accepting acceptance: LogAcceptance = .nothing, _ change: (inout LogReading) -> Void = { _ in }
+        accepting acceptance: LogAcceptance = .nothing, outcome: ImportOutcome = ImportOutcome(),
+        _ change: (inout LogReading) -> Void = { _ in }
     ) throws -> [String?] {
         var reading = LogReading(position: .string("end"))
         change(&reading)
         let verdicts = try LogComparison.all(
             of: accounts ?? [evm, solana], rows: records.accounts(), caller: caller, in: records
-        ).map { $0.verdict(on: reading, after: ImportOutcome(), nonces: nonces, accepting: acceptance) }
+        ).map { $0.verdict(on: reading, after: outcome, nonces: nonces, accepting: acceptance) }
         try records.storeDoubts(verdicts)
         try records.store(verdicts, at: Moment(milliseconds: 0))
         return verdicts.map { $0.result.obstacle(isRestored: false)?.reason }
@@ -91,6 +92,13 @@ struct BookmarkTests {
         let before = try follower.records.lastEvent()
         #expect(try follower.read(nonces: follower.unexplained, accepting: .named([])) == [nil, nil])
         #expect(try follower.records.lastEvent() == before + 1)
+    }
+
+    @Test("a process that can't import an address's entries leaves its doubt to the one that sends for it")
+    func skipped() throws {
+        let follower = try Follower()
+        try follower.read(outcome: ImportOutcome(skipped: [follower.solana]))
+        #expect(try follower.read { $0 = LogReading(failure: "It is down.") } == [nil, "journal_unavailable"])
     }
 
     @Test("a new journal waits for the EVM nonces on a chain without any, and an intact one doesn't")

@@ -97,10 +97,12 @@ struct LogComparison: Sendable {
         let isSettled = obstacle == nil
         let next = isSettled ? bookmark(after: found, isAccepted: report.isAccepted) : bookmark
         let isSkipped = outcome.skipped.contains(account)
-        var kept = isSettled && found.isWhole && !isSkipped ? next : bookmark
+        // Only the process that has imported an address's entries can end its doubt.
+        let isCaughtUp = isSettled && !isSkipped
+        var kept = isCaughtUp && found.isWhole ? next : bookmark
         let doubt = Bookmark.Doubt(
             isNew: isNew, hasGoneBack: report.hasGoneBack, archive: report.archives.first, nonce: nonce)
-        kept.doubt = isSettled ? Bookmark.Doubt() : doubt
+        kept.doubt = isCaughtUp ? Bookmark.Doubt() : doubt
         if isSettled, kept.position == bookmark.position, let accepted = report.archives.first {
             kept.acceptedArchive = accepted
         }
