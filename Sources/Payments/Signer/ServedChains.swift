@@ -33,10 +33,7 @@ struct ServedChains: Sendable {
         for each in options.chains {
             payers.append(try await Self.payers(on: each.chain?.network ?? .ethereum, options, accounts))
         }
-        let journal =
-            if let open = options.sending.openJournal { open } else {
-                await Journal(at: state, for: payers.joined().map(\.address), clock: clock, logger: logger)
-            }
+        let journal = await Journal(at: state, for: payers.joined().map(\.address), clock: clock, logger: logger)
         do { try journal.requireOwnDatabase() } catch { throw CommandFailure.failed(error.sentence, hint: error.hint) }
         let readings = LogReadings(clock: clock)
         let rules = VerifiedRules(
@@ -76,7 +73,8 @@ struct ServedChains: Sendable {
         let payers =
             network == .ethereum
             ? accounts.all.map(\.payer) : try await Payer.all(of: options.wallets, on: network, client: accounts.client)
-        guard payers.isEmpty else { return payers }
+        // A sweep without top-ups needs none.
+        guard payers.isEmpty, !options.wallets.isEmpty else { return payers }
         let own = options.wallets.lazy.compactMap(\.networkOfKey).first
         throw CommandFailure.failed(
             "The node is for \(network == .ethereum ? "an EVM chain" : network.name), but none of the signer's "

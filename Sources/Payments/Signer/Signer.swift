@@ -8,14 +8,15 @@ import LocalServer
 package import Logging
 import NIOCore
 import Networks
-import NodeAccess
+package import NodeAccess
 import PaymentEngine
 import PaymentJournal
 import PaymentLists
 import Protocol
 import ServiceLifecycle
 import Session
-package import SignerAPI
+import SignerAPI
+package import SignerClient
 import TextFormats
 import Timing
 import UnixSignals
@@ -35,9 +36,9 @@ package struct Signer: Sendable {
     private let waiter: ApprovalWaiter
     private let lowBalances: [TypedAmount]
     private let screens: Bool
-    private let followers: [LogFollower]
     /// These are nil without a node.
     let paymentCalls: PaymentCalls?
+    private let follower: LogFollower?
     private let webhook: EventWebhook?
     private let health: HealthWatch?
 
@@ -57,7 +58,7 @@ package struct Signer: Sendable {
         paymentCalls = served.payments.map {
             PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
         }
-        followers = served.payments.map { LogFollower.all(for: $0, client: client, options: options.sending) } ?? []
+        follower = served.payments.map { LogFollower($0, client: client, options: options.sending) }
         if let target = options.webhook, let journal = served.payments?.journal {
             webhook = await EventWebhook(target, journal: journal, clock: clock, logger: logger)
         } else {
@@ -142,27 +143,28 @@ package struct Signer: Sendable {
         logger.info("stopped")
     }
 
-    /// Pays while a command runs. It has no listener, and handles no signal: the journal makes it safe to end at any
-    /// time.
+    /// Pays while a command runs, and signs only what that gives it. It has no listener, and handles no signal: the
+    /// journal makes it safe to end at any time.
     package static func withRunning<Value>(
-        _ options: SignerOptions, client: WalletClient, logger: Logger,
-        _ body: (any PaymentService) async throws -> Value
+        _ options: SignerOptions, client: WalletClient, logger: Logger, patience: NodePatience,
+        _ body: (SignerClient) async throws -> Value
     ) async throws -> Value {
-        try await withSigner(options, client: client, logger: logger) { own in
-            let payments = own.calls.payments
-            _ = await payments.readings.firstReport(in: payments.journal.term)
-            let reporter = Reporter(terms: own.calls.terms, gateway: client.gateway, health: nil, logger: logger)
-            return try await reporter.reporting(after: options.sending.gate) { try await body(own) }
-        }
-    }
-
-    static func withSigner<Value>(
-        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (OwnSigner) async throws -> Value
-    ) async throws -> Value {
+        let gate = SendingGate()
+        var options = options
+        options.sending.gate = gate
         let signer = try await Signer(options, client: client, logger: logger)
         guard let calls = signer.paymentCalls else { throw CommandFailure.misuse("This command requires --node.") }
+        let payments = calls.payments
+        let own = SignerClient(OwnSigner(calls: calls, monitor: signer.monitor), patience: patience) { ids in
+            for (chain, payer) in payments.accounts { chain.give(ids, to: payer) }
+            gate.open()
+        }
         return try await signer.lookingAfterPayments {
-            try await body(OwnSigner(calls: calls, monitor: signer.monitor))
+            // Without an address of its own, it has nothing to read the log for, and nothing to report.
+            guard !payments.accounts.isEmpty else { return try await body(own) }
+            _ = await payments.readings.firstReport(in: payments.journal.term)
+            let reporter = Reporter(terms: calls.terms, gateway: client.gateway, health: nil, logger: logger)
+            return try await reporter.reporting(after: gate) { try await body(own) }
         }
     }
 
@@ -183,6 +185,8 @@ package struct Signer: Sendable {
         guard let calls = paymentCalls else { return [] }
         var timers = [TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) }]
         timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers
+        timers += calls.payments.chains.map { DepositWatch(of: $0).timer }
+        timers.append(TimerName.sweeps.timer { calls.sweeps.forgetOldJobs(at: clock.instant) })
         if let webhook { timers.append(webhook.timer) }
         if let reporter { timers += reporter.timers() }
         if let health { timers += await health.startTimers() }
@@ -195,7 +199,8 @@ package struct Signer: Sendable {
         let payments = paymentCalls?.payments
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await payments?.run() }
-            for follower in followers { group.addTask { await follower.run() } }
+            if let follower { group.addTask { await follower.run() } }
+            if let sweeps = paymentCalls?.sweeps { group.addTask { await sweeps.run() } }
             group.addTask { await clock.run((payments?.timers ?? []) + timers) }
             defer { group.cancelAll() }
             return try await serve()
@@ -236,6 +241,8 @@ package struct Signer: Sendable {
         case .cancel: await rest(call) { try await $0.cancel(route.parameter) }
         case .check: await rest(call) { try await $0.check(ListToCheck(request: body)) }
         case .announce: await rest(call) { try await $0.announce(AnnouncedList(request: body)) }
+        case .sweep: await rest(call) { try await $0.sweep(SweepOrder(request: body)) }
+        case .sweepProgress: await rest(call) { try await $0.progress(ofSweep: route.parameter, route.sweeps) }
         case .confirm:
             await rest(call) { try await $0.confirm(body.isEmpty ? ConfirmationOrder() : .init(request: body)) }
         case .recover: await rest(call) { try await $0.recover(RecoveryStep(request: body)) }

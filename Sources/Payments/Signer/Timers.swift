@@ -15,6 +15,8 @@ enum TimerName: String {
     case oldPayments = "old-payments"
     /// For each chain: continues the open payments that no other signer has.
     case takeover
+    /// For each chain: gives engines to the deposit addresses whose sweeps aren't final. Also forgets old jobs.
+    case sweeps
     /// For each chain: finds out whether addresses without coins for their fees have been funded.
     case shortPayers = "short-payers"
     /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
@@ -45,6 +47,7 @@ enum TimerName: String {
         case .journal: (.seconds(1), true)
         case .oldPayments: (.seconds(1000), false)
         case .takeover: (.seconds(1), true)
+        case .sweeps: (.seconds(1), true)
         case .shortPayers: (.seconds(4), true)
         case .auditLog: (.milliseconds(250), true)
         case .webhook: (.milliseconds(200), true)

@@ -65,6 +65,12 @@ package struct RemoteSigner: PaymentService {
 
     package func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement { try await send(.announce, list) }
 
+    package func sweep(_ order: SweepOrder) async throws -> SweepProgress { try await send(.sweep, order) }
+
+    package func progress(ofSweep id: String, _ selection: SweepSelection) async throws -> SweepProgress {
+        try await send(.sweepProgress, about: id, query: selection.query)
+    }
+
     package func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
         try await send(.confirm, order)
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import ChainNaming
 import Contract
 package import NodeAccess
 import NodeCache
@@ -35,23 +34,27 @@ package struct SignerClient: Sendable {
     /// Each call is repeated while the signer reports that its node is rate limiting it.
     package let patience: NodePatience
     private let signer: any PaymentService
-    private let start: (@Sendable () -> Void)?
+    private let start: (@Sendable (Set<String>) -> Void)?
 
-    /// - Parameter start: for a signer inside this process that doesn't continue its open payments before that.
-    package init(_ signer: any PaymentService, patience: NodePatience, start: (@Sendable () -> Void)? = nil) {
+    /// - Parameter start: for a signer inside this process, which works on no open payment before that.
+    package init(
+        _ signer: any PaymentService, patience: NodePatience, start: (@Sendable (Set<String>) -> Void)? = nil
+    ) {
         self.signer = signer
         self.patience = patience
         self.start = start
     }
 
-    /// The open payments that ``carryOn()`` would take up. A running signer has done that already, so it has none.
-    package func paymentsAtRest(from senders: [String]) async throws -> [ReportedPayment] {
+    /// The waiting payments that a signer inside this process signs only if it's given them. A running signer has none.
+    package func paymentsAtRest() async throws -> [ReportedPayment] {
         guard start != nil else { return [] }
-        return try await ReportedPayment.unfinished(listing: list).filter { senders.contains($0.from) }
+        return try await list(PaymentSelection(state: .waiting, limit: PaymentSelection.limits.upperBound))
+            .filter(\.goesOn)
     }
 
-    /// Lets a signer inside this process sign and send the journal's open payments.
-    package func carryOn() { start?() }
+    /// Lets a signer inside this process resend what is signed, and continue these payments and those that it's asked
+    /// for.
+    package func carryOn(with ids: Set<String>) { start?(ids) }
 
     /// Checks a list, and pays nothing.
     package func check(
@@ -97,24 +100,22 @@ package struct SignerClient: Sendable {
             $0.terms = row.terms(under: terms)
             $0.from = sender
         }
-        return try await patience.retrying { try await signer.pay(order) }
+        return try await pay(order)
     }
 
-    /// The same for a payment to one of the quorum's own wallets.
-    package func pay(
-        _ id: String, _ amount: String, to address: String, of wallet: OwnWallet, from sender: String,
-        on chain: ChainName, note: String? = nil
-    ) async throws -> ReportedPayment {
-        let order = PaymentOrder {
-            $0.terms.id = id
-            $0.terms.to = address
-            $0.terms.amount = amount
-            $0.terms.chain = chain.word
-            $0.terms.note = note
-            $0.from = sender
-            $0.toWallet = wallet
-        }
-        return try await patience.retrying { try await signer.pay(order) }
+    /// The same for any order.
+    package func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
+        try await patience.retrying { try await signer.pay(order) }
+    }
+
+    /// Starts a job that sweeps deposits.
+    package func sweep(_ order: SweepOrder) async throws -> SweepProgress {
+        try await patience.retrying { try await signer.sweep(order) }
+    }
+
+    /// - Parameter count: how many of the job's results the command already has.
+    package func progress(ofSweep id: String, after count: Int) async throws -> SweepProgress {
+        try await signer.progress(ofSweep: id, SweepSelection(skipped: count))
     }
 
     /// nil if the journal doesn't have the id.

@@ -64,7 +64,8 @@ def test_a_sweep_tops_up_moves_everything_and_begins_again_only_when_it_is_final
     assert [*map(ledger.dollars, (first, business.hot))] == [0, 250 * DOLLAR]
     ledger.deposit(first, dollars=40)
     ledger.finalize()
-    assert business.sweep("--data 1")["1"]["payment"]["id"].endswith(f"{first}:2")
+    ids = [each["1"]["payment"]["id"].rpartition(":") for each in (results, business.sweep("--data 1"))]
+    assert ids[0][0] == ids[1][0] == f"sweep:{ledger.name}:{ledger.token}:{first}" and int(ids[0][2]) < int(ids[1][2])
     assert ledger.dollars(business.hot) == 290 * DOLLAR
     ledger.deposit(first, coins=ledger.float)
     result = business.sweep("--data 1", ledger.coin)["1"]

@@ -120,7 +120,7 @@ def test_a_sweep_does_not_continue_another_payment_of_a_deposit_wallet(without_n
 
 
 @pytest.mark.parametrize("is_old", [False, True], ids=["a recent one", "one that the node has forgotten"])
-def test_a_new_journal_reuses_no_id_of_a_top_up(trial, instance, stack, is_old):
+def test_a_new_journal_reuses_no_id_of_a_top_up_or_a_move(trial, instance, stack, is_old):
     business = Business(trial, instance, ledger := Tron(stack))
     fund(business, dollars=1)
     ledger.deposit(business.deposit_address(1), dollars=250)
@@ -138,7 +138,8 @@ def test_a_new_journal_reuses_no_id_of_a_top_up(trial, instance, stack, is_old):
             assert journal.execute(
                 "UPDATE payments SET created_ms = created_ms - 7200000 WHERE id LIKE 'sweep:%'").rowcount == 1
     assert business.sweep("--data 1 --state bob")["1"]["state"] == "swept"
-    assert [name.rpartition(":")[2] for name in signed_ids(business) if ":gas" in name] == ["gas1", "gas2"]
+    steps = [name for name in signed_ids(business) if name.startswith("sweep:")]
+    assert len({*steps}) == len(steps) and sum(":gas" in name for name in steps) == 2
     assert ledger.dollars(business.hot) + ledger.dollars(business.ann) == 501 * DOLLAR
 
 
@@ -150,10 +151,10 @@ def test_a_named_wallet_among_the_deposits_reads_the_log(without_nonces):
         ledger.deposit(business.deposit_address(1), coins=ledger.float)
         assert business.sweep(f"--data 1 --state {state}", ledger.coin)["1"]["state"] == "swept"
         ledger.finalize()
-    assert [name.rpartition(":")[2] for name in signed_ids(business)] == ["1", "2"]
+    assert len({*signed_ids(business)}) == 2 and len(payments(business, "bob")) == 2
 
 
-def test_a_new_journal_that_cannot_read_the_log_pays_no_top_up_whatever_it_confirms_for_deposits(business, stack):
+def test_a_new_journal_that_cannot_read_the_log_pays_no_top_up_even_with_confirm(business, stack):
     ledger = business.ledger
     fund(business)
     ledger.deposit(business.deposit_address(1), dollars=250)
@@ -184,7 +185,7 @@ def test_a_new_journal_does_not_take_an_imported_sweep_of_the_same_amount_for_it
     fund(on_evm, dollars=1)
     for state in "alice", "bob":
         ledger.deposit(on_evm.deposit_address(1), dollars=250)
-        moves.add(on_evm.sweep(f"--data 1 --state {state}")["1"]["payment"]["transaction_id"])
+        moves.add(on_evm.sweep(f"--data 1 --state {state}")["1"]["payment"]["id"])
         ledger.finalize()
     assert len(moves) == 2 and ledger.dollars(on_evm.hot) == 501 * DOLLAR
 
@@ -200,9 +201,21 @@ def test_an_imported_top_up_does_not_make_a_small_deposit_worth_sweeping(trial, 
     assert business.sweep("--data 1 --min 20 --state bob")["1"]["reason"] == "below_minimum"
 
 
-def test_a_sweep_that_needs_no_top_up_does_not_wait_for_the_log(on_evm, stack):
+def test_an_unfinished_sweep_of_an_earlier_release_keeps_its_id(on_evm):
+    fund(on_evm, dollars=1)
+    on_evm.ledger.deposit(address := on_evm.deposit_address(1), dollars=250, coins=1)
+    with FailingGateway(on_evm.instance, 0).running() as gateway:
+        on_evm.trial.run(gateway.url, on_evm.sweep_command("--data 1 --state alice --timeout 0"), 1)
+    old = f"sweep:{on_evm.ledger.name}:USD:{address}:1"
+    with contextlib.closing(sqlite3.connect(on_evm.trial.home / "alice/payments.sqlite")) as journal, journal:
+        changed = journal.execute("UPDATE payments SET id = ?, to_wallet = ?", (old, '{"wallet_name":"hot"}'))
+        assert changed.rowcount == 1
+    assert on_evm.sweep("--data 1 --state alice")["1"]["payment"]["id"] == old
+
+
+def test_a_deposit_address_reads_no_log(on_evm, stack):
     on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=250, coins=1)
     gateway = stack.enter_context(HostileGateway(on_evm.instance).running())
     with on_evm.ledger.mining():
-        on_evm.trial.run(gateway.url, on_evm.sweep_command("--data 1"))
+        on_evm.trial.run(gateway.url, on_evm.sweep_command("--data 1").replace("--gas-from hot", ""))
     assert not [path for path, _ in gateway.bodies if path.startswith("/audit/")]

@@ -52,6 +52,8 @@ def reworded(payment):
     """A report of an earlier release, with today's form of what a journal doesn't store."""
     if money := re.fullmatch(r"(?P<quantity>\S+) (?P<symbol>[A-Z]+)", payment.get("amount", "")):
         payment = payment | money.groupdict()
+    if payment.get("id", "").startswith("sweep:"):
+        payment = payment | {"own": True}
     text = payment.get("explanation")
     for old, new in REWORDED.items():
         text = text and re.sub(old, new, text)

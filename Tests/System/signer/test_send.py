@@ -271,7 +271,7 @@ def test_names_come_only_from_the_newest_approved_rules(books, gateway):
     assert books.count() == before
 
 
-def test_a_dry_run_carries_on_no_approved_payment_and_the_next_payment_names_it(books, gateway):
+def test_only_its_own_command_continues_an_approved_payment_and_the_next_payment_names_it(books, gateway):
     (options, _), receiver = books.own_signer(), stranger()
     waits = books.run(f"send 8000 USDC --to {receiver} --id earlier --yes --timeout 0 {options}", 1).stdout
     books.inbox.approve(waits.split("renclave inbox approve ")[1].split()[0], DORA)
@@ -279,10 +279,10 @@ def test_a_dry_run_carries_on_no_approved_payment_and_the_next_payment_names_it(
     books.run(f"send 1 USDC --to Northwind --id next --dry-run {options}")
     books.run(f"payments confirm --yes {options}")
     assert "/sign" not in dict(gateway.bodies) and books.has(receiver)[1] == 0
-    with books.started(f"send 7000 USDC --to Northwind --id next --yes {options}") as process:
-        assert any("are still open, and will resume too" in line for line in process.stderr)
-        assert any('"earlier"' in line for line in process.stderr)
-        wait_until("the approved one is paid", lambda: books.has(receiver)[1] == 8000 * DOLLAR)
+    remarks = books.run(f"send 1 USDC --to Northwind --id next --yes {options}").stderr
+    assert "this command won't send them" in remarks and '"earlier"' in remarks and books.has(receiver)[1] == 0
+    books.run(f"send 8000 USDC --to {receiver} --id earlier --yes {options}")
+    assert books.has(receiver)[1] == 8000 * DOLLAR
 
 
 def test_unchanged_web3_pays_a_token_once_with_an_id_that_the_node_never_sees(books, node):

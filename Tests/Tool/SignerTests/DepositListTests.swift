@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Session
+import SignerAPI
 import Testing
 
 @testable import PaymentLists
@@ -85,8 +86,11 @@ struct DepositListTests {
     @Test("odd seed data fails only if no wallet of its kind is in use")
     func verdict() throws {
         let deposits = try read("a|1\na|2\n\"3\"\n4")
-        var results = deposits.map {
-            SweepResult(data: $0.data, address: "", state: .empty, isUnused: $0.data != "a|1")
+        var results = deposits.map { deposit in
+            SweepResult {
+                $0.state = .empty
+                $0.isUnused = deposit.data != "a|1"
+            }
         }
         let messages = Deposit.failMisread(deposits, in: &results)
         #expect(messages.count == 1 && results.map(\.state) == [.empty, .empty, .failed, .empty])

@@ -35,7 +35,7 @@ struct SignerAccessTests {
             ("POST /api/v1/eth1/sign/0x01", "pay"), ("POST /payments/a/cancel", "pay repair"),
             ("POST /payments/confirm", "repair"), ("POST /payments/recover", "repair"),
             ("POST /payments/check", "pay read repair"), ("GET /payments/confirm", "pay read repair"),
-            ("GET /metrics", "pay read repair"),
+            ("GET /metrics", "pay read repair"), ("POST /sweeps", "pay"), ("GET /sweeps/a", "pay read repair"),
         ])
     func roles(line: String, permitted: String) {
         for role in ["pay", "read", "repair"] {

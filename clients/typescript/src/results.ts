@@ -34,6 +34,8 @@ export interface Payment {
   require_approvals?: boolean;
   /** Whether its request must still leave the approvers' inbox. */
   withdrawing?: boolean;
+  /** Whether it is the signer's own payment: a sweep or its top-up. */
+  own?: boolean;
   /** Only on EVM chains. */
   nonce?: number;
   /** It can change until the payment is final, such as when an expired transaction is rebuilt. */

@@ -15,8 +15,12 @@ extension Engine {
 
     /// nil if the gateway isn't told.
     func positions(for payment: Payment<Family>) -> [String]? {
-        settings.namesPosition && payment.id != nil ? standing.positions : nil
+        !settings.isDepositAddress && payment.id != nil ? standing.positions : nil
     }
+
+    /// Whether an unknown nonce stops payments with an ID. The ledger keeps it either way, so it still stops a signer
+    /// that is started with a deposit's wallet.
+    var needsExplainedNonces: Bool { !settings.isDepositAddress }
 
     // MARK: Readings
 
@@ -92,7 +96,7 @@ extension Engine {
 
     mutating func compareWithChain() throws(SignerError) {
         guard try quote(for: nil) != nil else { return }
-        try family.requireMatchingChain(forID: true)
+        try family.requireMatchingChain(forID: needsExplainedNonces)
         finish(.success(.recorded))
     }
 

@@ -44,7 +44,7 @@ extension Engine {
         // Those that are being screened will need room too.
         let hasRoom = hasRoom && book.unmined.count + jobsInScreening.count < settings.mostUnmined
         while canScreenMore, let key = schedule.next(hasRoom: hasRoom, at: now) {
-            guard let payment = book[key], payment.continues(as: settings.caller), settings.owns(payment),
+            guard let payment = book[key], payment.continues(as: settings.caller), maySign(payment),
                 let transfer = payment.transfer
             else { continue }
             let order = ClassifiedOrder(retrying: payment, transfer)
@@ -122,7 +122,7 @@ extension Engine {
 
     private func requireMatchingChain(for order: ClassifiedOrder<Family>) throws(SignerError) {
         let isExempt = activePayment.map { family.precedesUnknownTransactions($0, in: book) } ?? false
-        try family.requireMatchingChain(forID: order.variant.hasID && !isExempt)
+        try family.requireMatchingChain(forID: order.variant.hasID && !isExempt && needsExplainedNonces)
     }
 
     /// - Returns: the payment as the journal must have it before the request leaves.

@@ -116,7 +116,7 @@ extension Engine {
         guard [.waiting, .rejected].contains(state) else { throw .cannotCancel(inState: state) }
         let open = payment.attempts.filter { $0.status == .open }
         for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
-        try family.requireMatchingChain(forID: true)
+        try family.requireMatchingChain(forID: needsExplainedNonces)
         stop(payment, "The signer has not sent this payment.")
     }
 

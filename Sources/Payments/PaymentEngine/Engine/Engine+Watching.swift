@@ -68,17 +68,6 @@ extension Engine {
         schedule.bump(broadcaster.dueForBump(among: raisable(among: priced), head: head, at: now, settings))
     }
 
-    /// The price of someone else's payment is raised only while it holds up one of the engine's own, and only behind
-    /// the gateway's fence.
-    private func raisable(among slots: [Slot]) -> [Slot] {
-        guard settings.ownIDPrefixes != nil else { return slots }
-        let own = book.unmined.filter { slot in
-            book.occupants(of: slot).last.flatMap { book[$0.key] }.map { settings.owns($0) } ?? false
-        }
-        guard settings.namesPosition, let last = own.max() else { return slots.filter(own.contains) }
-        return slots.filter { $0 <= last }
-    }
-
     /// A client's own price is only compared, to tell why its transaction is stuck.
     private func needsPriceCheck(in slot: Slot, isNext: Bool) -> Bool {
         guard let payment = book.occupants(of: slot).last.flatMap({ book[$0.key] }) else { return false }

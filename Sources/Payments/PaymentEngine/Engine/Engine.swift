@@ -25,11 +25,12 @@ package struct EngineSettings: Sendable {
     var mostUnmined = 128
     /// Whether a screening program must allow each payment.
     var screens = false
-    /// Whether its requests say how far it has read the audit log.
-    package var namesPosition = true
-    /// If set, the engine continues only the payments whose IDs begin with one of these. It leaves the others as they
-    /// are, and follows those that are signed.
-    package var ownIDPrefixes: [String]?
+    /// If false, it signs only the payments that it's given. It leaves the others waiting, and follows those that
+    /// are signed.
+    package var continuesAllPayments = true
+    /// Whether the address is exempt from the audit log. It then signs only sweeps into the quorum's own wallets,
+    /// names no position, and takes its nonce from the chain.
+    package var isDepositAddress = false
 
     package init(
         caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
@@ -44,12 +45,6 @@ package struct EngineSettings: Sendable {
         self.stuckAfter = stuckAfter
         self.mostUnmined = mostUnmined
         self.screens = screens
-    }
-
-    func owns(_ payment: Payment<some ChainTypes>) -> Bool {
-        guard let ownIDPrefixes else { return true }
-        guard let id = payment.id else { return false }
-        return ownIDPrefixes.contains(where: id.hasPrefix)
     }
 }
 
@@ -85,6 +80,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var importCount = 0
     /// For explanations. Only the refusal that opens a request has this number, and the journal doesn't keep it.
     var approvalsNeeded: [PaymentKey: Int] = [:]
+    /// Empty if the engine continues all payments.
+    package internal(set) var givenIDs: Set<String> = []
     package private(set) var isStarted = false
     private(set) var now: Moment
     private var saved: AccountState<Family.Stored>
@@ -173,6 +170,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
         case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
+        case .given(let ids): take(given: ids)
         case .started:
             isStarted = true
             rejectOldPayments()
@@ -187,6 +185,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
     private mutating func accept(_ request: EngineRequest<Family>, from call: CallID) {
         switch request {
         case .pay(let order, let earlier, let retry):
+            if let id = order.id { take(given: [id]) }
             submit(ClassifiedOrder(fromClient: order, settings), after: earlier, retry, from: call)
         case .cancel(let payment):
             lookUp(payment)

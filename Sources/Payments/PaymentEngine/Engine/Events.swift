@@ -30,6 +30,8 @@ package enum Event<Family: ChainFamily>: Sendable {
     case inboxChecked([String: InboxHint]?)
     /// nil if the gateway has not confirmed it.
     case withdrawalEnded(ids: [String]?)
+    /// A command wants these payments, although it doesn't request them again.
+    case given(ids: Set<String>)
     /// From now on, the engine also works on payments that no client has just requested.
     case started
     /// Time has passed.

@@ -155,6 +155,8 @@ package struct PaymentSummary: Equatable, Sendable {
     package var amount: String?
     /// Set if the recipient is one of the quorum's wallets. The enclave checks that.
     package var toWallet: OwnWallet?
+    /// Set if a sweep pays from a deposit address, which a signer can't find by any of its own wallets.
+    package var fromWallet: OwnWallet?
     /// The symbol of the coin that pays the fee, if the rules define one.
     package var coin: String?
     /// The name of the list that people approve it with.

@@ -46,13 +46,26 @@ extension ExpiryLedger: StoredLedger, JSONColumn {
     var json: JSONValue { .fields(["last_slot": .number(lastSlot)]) }
 }
 
-extension OwnWallet: ColumnValue {
-    init?(column: Column) {
-        guard let bytes = column.bytes, let wallet = try? OwnWallet(JSONNode(parsing: bytes)) else { return nil }
-        self = wallet
+/// The column `to_wallet`. It has the fields of the recipient's wallet, and for a deposit's sweep also `from`.
+struct PaymentWallets: ColumnValue {
+    let to: OwnWallet
+    let from: OwnWallet?
+
+    init?(_ summary: PaymentSummary) {
+        guard let wallet = summary.toWallet else { return nil }
+        to = wallet
+        from = summary.fromWallet
     }
 
-    var column: Column { .text(String(decoding: json.compact(), as: UTF8.self)) }
+    init?(column: Column) {
+        guard let bytes = column.bytes, let fields = try? JSONNode(parsing: bytes).object() else { return nil }
+        let rest = WrittenJSON.object(fields.written.filter { $0.name != "from" })
+        guard let wallet = try? OwnWallet(JSONNode(parsing: rest.bytes)) else { return nil }
+        to = wallet
+        from = fields["from"].flatMap { try? OwnWallet($0) }
+    }
+
+    var column: Column { .text(String(decoding: to.json.adding("from", from?.json).compact(), as: UTF8.self)) }
 }
 
 extension ReceiptDetails: JSONColumn {

@@ -112,8 +112,8 @@ extension Payment where Chain: StoredChain {
             summary.amount.column, caller.column, transfer.column, maxFee.column, phase.name.column,
             phase.continues.column, sending.isStuck.column, sending.problem.column, (refusal?.reason).column,
             (refusal?.explanation).column, (refusal?.request).column, since.column, repeatMark.column,
-            wasDropped.column, summary.toWallet.column, summary.coin.column, summary.list.column, needsScreening.column,
-            (refusal?.nodeCause).column, sending.nodeCause.column,
+            wasDropped.column, PaymentWallets(summary).column, summary.coin.column, summary.list.column,
+            needsScreening.column, (refusal?.nodeCause).column, sending.nodeCause.column,
         ]
     }
 }

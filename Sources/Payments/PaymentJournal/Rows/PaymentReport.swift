@@ -55,6 +55,12 @@ package struct PaymentReport: Sendable {
         return receipt?.details.fee.map { "\($0.text(decimals: coin.decimals)) \(symbol)" }
     }
 
+    /// A client can choose any ID, but the enclave checks `to_wallet`. The journal doesn't import that from the log.
+    private var isOwn: Bool {
+        guard payment.summary.toWallet != nil || payment.caller == nil else { return false }
+        return payment.id.flatMap { SweepID($0) } != nil
+    }
+
     /// As clients get it.
     package var reported: ReportedPayment {
         let (state, receipt, summary) = (payment.state, receipt, payment.summary)
@@ -95,6 +101,7 @@ package struct PaymentReport: Sendable {
             report.listRejected = payment.review.lastListRejection?.time.milliseconds
             report.requiresApprovals = payment.review.isHeldBySender
             report.isWithdrawing = payment.review.withdrawingSince != nil
+            report.isOwn = isOwn
             report.warning = warning
         }
     }
@@ -143,14 +150,17 @@ extension Records {
     /// The newest first.
     package func list(_ selection: PaymentSelection, caller: String?) throws -> ListedPayments {
         let before = selection.before ?? .max
-        let filters: [(column: String, value: any ColumnValue)?] = [
-            selection.state.map { ("state", $0) }, selection.list.map { ("list", $0.withoutNulls) },
+        let prefix = selection.idPrefix?.withoutNulls
+        let filters: [(test: String, value: any ColumnValue)?] = [
+            selection.state.map { ("state =", $0) }, selection.list.map { ("list =", $0.withoutNulls) },
             // Each caller has lists of its own.
-            selection.list.flatMap { _ in caller.map { ("caller", $0) } },
+            selection.list.flatMap { _ in caller.map { ("caller =", $0) } },
+            // Both stores order IDs by their bytes.
+            prefix.map { ("id >=", $0) }, prefix.map { ("id <", $0 + "\u{10FFFF}") },
         ]
         let given = filters.compactMap(\.self)
         let query = Self.query(
-            "WHERE \(given.map { "\($0.column) = ? AND " }.joined())number < ? ORDER BY number DESC LIMIT ?",
+            "WHERE \(given.map { "\($0.test) ? AND " }.joined())number < ? ORDER BY number DESC LIMIT ?",
             given.map(\.value) + [before, selection.limit])
         return try ListedPayments {
             $0.payments = try reports(on: entries(query), caller: caller).reversed().map(\.reported)

@@ -212,7 +212,9 @@ extension Receipt.Result: ColumnValue {}
 extension PaymentSummary {
     fileprivate init(_ row: Row) throws {
         try self.init(recipient: row["recipient"], name: row["name"], amount: row["amount"])
-        toWallet = try row.added("to_wallet")
+        let wallets: PaymentWallets? = try row.added("to_wallet")
+        toWallet = wallets?.to
+        fromWallet = wallets?.from
         coin = try row.added("coin")
         list = try row.added("list")
     }

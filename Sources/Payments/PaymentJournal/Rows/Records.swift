@@ -55,6 +55,15 @@ extension Records {
         try database.run("SELECT * FROM accounts ORDER BY number").map(AccountRow.init)
     }
 
+    /// The same for these addresses, on any chain. A journal can also have a row for each of a great many deposits.
+    package func accounts(at addresses: [Address]) throws -> [AccountRow] {
+        guard !addresses.isEmpty else { return [] }
+        let marks = addresses.map { _ in "?" }.joined(separator: ", ")
+        let values: [any ColumnValue] = addresses.map { $0.bytes }
+        return try database.run("SELECT * FROM accounts WHERE address IN (\(marks)) ORDER BY number", values)
+            .map(AccountRow.init)
+    }
+
     /// Those that need an engine at startup.
     package func accountsWithOpenPayments() throws -> [AccountRow] {
         let open = "SELECT account FROM payments INDEXED BY open_payments WHERE is_open"

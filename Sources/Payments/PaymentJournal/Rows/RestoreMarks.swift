@@ -54,7 +54,7 @@ extension Records {
         return try !database.run(sql, [chainID, address]).isEmpty
     }
 
-    /// Whether the account has a payment. Sweeps don't count, because some have read no audit log.
+    /// Whether the account has a payment. Sweeps don't count, because a deposit address reads no audit log.
     package func hasPayments(of account: AccountRow) throws -> Bool {
         let sql = "SELECT 1 FROM payments WHERE account = ? AND (id IS NULL OR substr(id, 1, 6) <> 'sweep:') LIMIT 1"
         return try !database.run(sql, [account.number]).isEmpty

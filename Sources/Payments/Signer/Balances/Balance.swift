@@ -137,7 +137,7 @@ extension Node {
 extension Records {
     /// Those that are signed, or that wait and continue by themselves.
     func amountsInFlight(from address: Address, on chain: ChainName) throws -> AmountsInFlight {
-        guard let row = try accounts().first(where: { $0.chain == chain && $0.sender == address }) else { return [:] }
+        guard let row = try accounts(at: [address]).first(where: { $0.chain == chain }) else { return [:] }
         return try amountsInFlight(of: row)
     }
 

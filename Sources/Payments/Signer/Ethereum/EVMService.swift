@@ -59,7 +59,7 @@ final class EVMService: ChainService {
             var quote = try await nodes.withFailover { node throws(SignerError) in
                 var quote = try await self.quote(request, at: node)
                 // A deposit offers no higher price than it can pay.
-                if context.options.sweep != nil, payer.isSwept {
+                if payer.isDeposit {
                     quote.coinsForGas = try await coinsForGas(after: quote, to: request, at: node)
                 }
                 return quote
@@ -222,6 +222,8 @@ extension EVMService {
     }
 
     private func note(_ balance: Amount, of address: EthereumAddress, needed: Amount) {
+        // A deposit address is short until its top-up, which needs no operator.
+        guard context.payers.contains(where: { $0.address.bytes == address.bytes }) else { return }
         let isShort = balance < needed
         let wasShort = needs.withLock { exchange(&$0[address], with: isShort ? needed : nil) != nil }
         guard isShort != wasShort else { return }

@@ -47,12 +47,15 @@ package struct WebhookTarget: Sendable {
 }
 
 /// Delivers each event at least once, and in order. An event that is not acknowledged holds up the later ones for as
-/// long as it takes, because a backend must learn every outcome.
+/// long as it takes, because a backend must learn every outcome. But a backend may refuse the signer's own payments,
+/// which it has never requested, or fail on them. Only a later event that it accepts tells that from an outage.
 actor EventWebhook {
     private static let timeLimit = Duration.seconds(15)
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
     /// The position is stored after so many events. A crash repeats them.
     private static let pageSize: Int64 = 32
+    /// Once the retries of an own event are this far apart, they stay so, and each also tries a later event.
+    private static let pauseBeforeOvertaking = Duration.seconds(2)
 
     private let target: WebhookTarget
     private let journal: Journal
@@ -62,6 +65,10 @@ actor EventWebhook {
     private var term: Term?
     /// The last event that was delivered; nil until it was read in this term.
     private var position: Int64?
+    /// All events after the position, up to this one, are known to be of the signer's own payments.
+    private var lastOwn: Int64 = 0
+    /// An event that was delivered before earlier ones of the signer's own payments. Each of those gets one more try.
+    private var overtaker: Int64 = 0
     private var caughtUp: JournalMark?
     private var pauseAfterFailure: Duration?
     private var loggedCause: String?
@@ -80,7 +87,10 @@ actor EventWebhook {
     /// - Returns: nil for the usual pause.
     private func deliver() async -> Duration? {
         // Another signer may have delivered events meanwhile, or the journal may be restored.
-        if exchange(&term, with: journal.term) != term { (position, caughtUp) = (nil, nil) }
+        if exchange(&term, with: journal.term) != term {
+            (position, caughtUp) = (nil, nil)
+            (lastOwn, overtaker) = (0, 0)
+        }
         do {
             var pause: Duration?
             if journal.mayHaveChanged(since: caughtUp) {
@@ -98,7 +108,8 @@ actor EventWebhook {
                     "event delivery failed and will be retried",
                     metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
             }
-            pauseAfterFailure = pauseAfterFailure.map { min($0 * 2, Self.pauses.upperBound) } ?? Self.pauses.lowerBound
+            let longest = (error as? Undelivered)?.isOwn == true ? Self.pauseBeforeOvertaking : Self.pauses.upperBound
+            pauseAfterFailure = pauseAfterFailure.map { min($0 * 2, longest) } ?? Self.pauses.lowerBound
             return pauseAfterFailure
         }
     }
@@ -115,7 +126,7 @@ actor EventWebhook {
         let events = try await journal.read { try $0.events(after: first, limit: Self.pageSize) }
         var failure: Undelivered?
         for event in events where failure == nil && journal.term == term {
-            failure = await post(event)
+            failure = try await deliver(event)
             if failure == nil { position = event.number }
         }
         if let last = position, last > first {
@@ -125,18 +136,56 @@ actor EventWebhook {
         return events.count == Self.pageSize
     }
 
+    /// - Returns: nil if the next event may follow.
+    private func deliver(_ event: PaymentEvent) async throws -> Undelivered? {
+        guard event.number != overtaker, let failure = await post(event) else { return nil }
+        guard failure.isOwn, !Task.isCancelled else { return failure }
+        if failure.mayBeOutage, event.number > overtaker {
+            guard let pause = pauseAfterFailure, pause >= Self.pauseBeforeOvertaking,
+                let later = try await firstEventForBackend(after: event.number), await post(later) == nil
+            else { return failure }
+            overtaker = later.number
+            // The outage may have ended just now.
+            return try await deliver(event)
+        }
+        logger.info(
+            "the webhook didn't accept the event of a sweep, which is not retried",
+            metadata: ["event": "\(event.id)", "cause": "\(failure.cause)"])
+        return nil
+    }
+
+    /// nil if all later events are of the signer's own payments.
+    private func firstEventForBackend(after number: Int64) async throws -> PaymentEvent? {
+        lastOwn = max(lastOwn, number)
+        while true {
+            let events = try await journal.read { [lastOwn] in try $0.events(after: lastOwn, limit: Self.pageSize) }
+            if let found = events.first(where: { !$0.isOwn }) { return found }
+            guard let last = events.last else { return nil }
+            lastOwn = last.number
+        }
+    }
+
     private func post(_ event: PaymentEvent) async -> Undelivered? {
         var request = target.request(posting: event.reported.written.bytes, id: event.id, at: clock.now)
         request.needsOnlyHead = true
         do {
             let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status
-            return (200...299).contains(status) ? nil : Undelivered(cause: "HTTP status \(status)")
+            if (200...299).contains(status) { return nil }
+            let isRefusal = (400...499).contains(status) && ![408, 429].contains(status)
+            return Undelivered(cause: "HTTP status \(status)", isOwn: event.isOwn, mayBeOutage: !isRefusal)
         } catch {
-            return Undelivered(cause: target.cause(of: error))
+            return Undelivered(cause: target.cause(of: error), isOwn: event.isOwn, mayBeOutage: true)
         }
     }
 }
 
 private struct Undelivered: Error {
     let cause: String
+    let isOwn: Bool
+    let mayBeOutage: Bool
+}
+
+extension PaymentEvent {
+    /// Whether it's about one of the signer's own payments.
+    fileprivate var isOwn: Bool { (try? ReportedPayment(response: reported.data.bytes))?.isOwn == true }
 }

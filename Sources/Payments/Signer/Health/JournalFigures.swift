@@ -30,7 +30,7 @@ struct JournalFigures: Sendable {
     ///   - stopped: the addresses that wait for a person because of the audit log.
     ///   - webhook: the digest of its URL.
     init(_ records: Records, of served: [any PayingChain], stopped: [AccountName], webhook: [UInt8]?) throws {
-        let accounts = try records.accounts()
+        let accounts = try records.accounts(at: served.flatMap { $0.context.payers.map(\.address) })
         let states = Self.countedStates.map { "'\($0.rawValue)'" }.joined(separator: ", ")
         let table = "payments INDEXED BY payments_in_state"
         let counts = try records.database.run(

@@ -37,6 +37,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         case open(chain: ChainName)
         /// - Parameter generation: an engine that was replaced gets no results.
         case event(Event<Family>, generation: Int, done: CheckedContinuation<Void, Never>? = nil)
+        case given(ids: Set<String>)
         case tick
     }
 
@@ -56,6 +57,8 @@ final class AccountRunner<Service: ChainService>: Sendable {
         var term: Term?
         /// Set while an engine should run, also if the journal has failed.
         var chain: ChainName?
+        /// Those that the next engine must hear of.
+        var givenIDs: Set<String> = []
         var generation = 0
         var calls: [CallID: Call] = [:]
         var lastCall = 0
@@ -95,11 +98,17 @@ final class AccountRunner<Service: ChainService>: Sendable {
     /// Continues the account's open payments. The signer must have claimed it.
     func open(on chain: ChainName) { inputs.send(.open(chain: chain)) }
 
+    /// Lets a command's signer continue these payments.
+    func give(_ ids: Set<String>) { inputs.send(.given(ids: ids)) }
+
+    /// Ends ``run()``. Whatever is under way is left as after a crash.
+    func stop() { inputs.close() }
+
     func tick() {
         if wantsTick.exchange(false, ordering: .relaxed) { inputs.send(.tick) }
     }
 
-    /// Runs until its task is cancelled.
+    /// Runs until it's stopped or its task is cancelled.
     func run() async {
         var state = State(clock: EngineClock(context.clock))
         await withDiscardingTaskGroup { group in
@@ -142,6 +151,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
                 guard generation == state.generation else { return }
                 if case .delivered(let call) = event { state.calls[call] = nil }
                 events = [event]
+            case .given(let ids): state.givenIDs.formUnion(ids)
             case .tick:
                 if let chain = state.chain, context.journal.isUsable { try await load(chain, &state) }
                 events = [.tick]
@@ -150,6 +160,9 @@ final class AccountRunner<Service: ChainService>: Sendable {
             return discardEngine(&state, after: SignerError(error))
         }
         if state.engine?.isStarted == false, context.options.isStarted { events.insert(.started, at: 0) }
+        if state.engine != nil, !state.givenIDs.isEmpty {
+            events.insert(.given(ids: exchange(&state.givenIDs, with: [])), at: 0)
+        }
         for event in departures(&state) + events { step(event, &state) }
     }
 
@@ -181,10 +194,14 @@ final class AccountRunner<Service: ChainService>: Sendable {
         if state.chain != chain { discardEngine(&state, after: Self.stopping) }
         state.chain = chain
         guard state.engine == nil else { return }
-        let (address, ledger) = (payer.address.bytes, service.newLedger)
+        let (address, ledger, deposit) = (payer.address.bytes, service.newLedger, payer.depositWallet)
         let term = try context.journal.claim(payer.address, on: chain)
         let (row, book) = try await context.journal.write(in: term) { records in
             let row = try records.account(address, on: chain.id, startingWith: ledger)
+            if let deposit {
+                if row.isRestored { try records.keepDoubt(about: row) }
+                try records.addWallet(deposit, toSweepsOf: row)
+            }
             return (row, try records.book(of: row.number) as Book<Family>)
         }
         let (stored, now): (AccountState<Family.Stored>, Moment) = (try row.state(), state.clock.now())
@@ -193,7 +210,8 @@ final class AccountRunner<Service: ChainService>: Sendable {
         state.term = term
         var settings = context.options.engineSettings(
             caller: context.caller, transactionsExpire: Family.transactionsExpire)
-        context.options.sweep?.restrict(&settings, of: payer, among: context.payers, on: chain)
+        settings.isDepositAddress = payer.isDeposit
+        if payer.role == .formerDeposit { settings.continuesAllPayments = false }
         state.engine = Engine(
             settings, family: try service.family(of: payer, on: chain, stored: stored.family, at: now),
             account: stored, book: book, at: now)
@@ -237,7 +255,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
                     context.journal.unusedIDs.remove([PaymentID(id)])
                 }
             }
-            if let (before, family) = each.family { service.log(family, after: before) }
+            if !payer.isDeposit, let (before, family) = each.family { service.log(family, after: before) }
             for action in each.step.actions {
                 switch action {
                 case .reply(let call, let result, let awaitsDelivery): reply(result, to: call, awaitsDelivery, &state)
@@ -292,6 +310,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         state.pending = []
         state.shortcuts = [:]
         state.actions = []
+        state.givenIDs.formUnion(state.engine?.givenIDs ?? [])
         state.engine = nil
         state.generation += 1
     }

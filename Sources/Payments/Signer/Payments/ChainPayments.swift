@@ -30,6 +30,8 @@ protocol PayingChain: Sendable {
     /// Throws what a new id would be refused with.
     func check(_ payer: Payer) async throws
     func cancel(_ name: String, of payer: Payer) async throws
+    /// Lets a command's signer continue these payments.
+    func give(_ ids: Set<String>, to payer: Payer)
     /// - Returns: the discrepancy that has ended.
     func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String?
     /// Throws if the chain has a transaction that neither the journal nor the audit log explains.
@@ -49,6 +51,12 @@ protocol PayingChain: Sendable {
     /// - Returns: whether every outcome is as the node shows it.
     func lookUpMore(for payer: Payer) async throws -> Bool
 
+    /// A deposit address has an engine from now until its ``release(_:)``. The signer's own addresses always have one.
+    func hold(_ payer: Payer) async throws
+    func release(_ payer: Payer)
+    /// Changes with each release of a deposit address.
+    var releaseCount: Int { get }
+
     /// Whether the row is one of this chain's payers.
     func owns(_ row: AccountRow) -> Bool
     func blocksPayments(_ row: AccountRow) throws -> Bool
@@ -66,11 +74,13 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     let service: Service
     private let runners: [Address: AccountRunner<Service>]
+    private let deposits: DepositRunners<Service>
 
     init(_ service: Service) {
         self.service = service
         let all = service.context.payers.map { ($0.address, AccountRunner($0, service: service)) }
         runners = Dictionary(all) { first, _ in first }
+        deposits = DepositRunners(service)
     }
 
     var context: ChainContext { service.context }
@@ -155,12 +165,28 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     private func claim(_ payer: Payer) async throws(SignerError) -> (AccountRunner<Service>, ChainName) {
         // No node need respond yet. Each quote and survey checks that its node is on this chain.
         let chain = try await context.nodes.name()
-        try context.journal.claim(payer.address, on: chain)
-        guard let runner = runners[payer.address] else {
+        guard let runner = runner(of: payer.address) else {
             throw SignerError(.unknownAccount, "The signer has no such address.")
         }
+        try context.journal.claim(payer.address, on: chain)
         return (runner, chain)
     }
+
+    private func runner(of address: Address) -> AccountRunner<Service>? {
+        runners[address] ?? deposits.runner(of: address)
+    }
+
+    func give(_ ids: Set<String>, to payer: Payer) { runner(of: payer.address)?.give(ids) }
+
+    func hold(_ payer: Payer) async throws {
+        if payer.isDeposit { try await deposits.hold(payer) }
+    }
+
+    func release(_ payer: Payer) {
+        if payer.isDeposit { deposits.release(payer) }
+    }
+
+    var releaseCount: Int { deposits.releaseCount }
 
     func check(_ payer: Payer) async throws {
         try context.journal.requireDurable()
@@ -265,11 +291,12 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     func takeOver(_ row: AccountRow) {
         guard (try? context.journal.claim(row.sender, on: row.chain)) != nil else { return }
-        runners[row.sender]?.open(on: row.chain)
+        runner(of: row.sender)?.open(on: row.chain)
     }
 
     func tick() {
         for runner in runners.values { runner.tick() }
+        deposits.tick()
     }
 
     func recheckShortPayers() async { await service.recheckShortPayers() }
@@ -279,6 +306,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
             for runner in runners.values {
                 group.addTask(executorPreference: nextEventLoopExecutor()) { await runner.run() }
             }
+            group.addTask { await self.deposits.run() }
         }
     }
 }

@@ -26,13 +26,18 @@ final class Mailbox<Message: Sendable>: Sendable {
         return true
     }
 
-    /// Runs until its task is cancelled, and then handles the last messages.
+    /// Ends ``receive(_:)``.
+    func close() { bell.continuation.finish() }
+
+    /// Runs until it's closed or its task is cancelled, and then handles the last messages.
     nonisolated(nonsending) func receive(_ handle: ([Message]) async -> Void) async {
         for await _ in bell.stream {
             let arrived = messages.withLock { exchange(&$0, with: []) } ?? []
             await handle(arrived)
             clock.endWork(count: arrived.count)
         }
-        await handle(messages.withLock { $0.take() } ?? [])
+        let last = messages.withLock { $0.take() } ?? []
+        await handle(last)
+        clock.endWork(count: last.count)
     }
 }

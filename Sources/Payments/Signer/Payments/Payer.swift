@@ -22,6 +22,7 @@ struct Payer: Sendable {
     let wallet: WalletSource
     /// nil for an imported key.
     let path: DerivationPath?
+    var role = Role.own
 
     /// The first address of each wallet that has keys for the network.
     static func all(of wallets: [WalletSource], on network: Network, client: WalletClient) async throws -> [Payer] {

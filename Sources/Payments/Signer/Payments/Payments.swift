@@ -30,6 +30,11 @@ struct Payments: Sendable {
         chains.flatMap { chain in chain.context.payers.map { (chain, $0) } }
     }
 
+    /// The journal's rows of those addresses.
+    func rows(in records: Records) throws -> [AccountRow] {
+        try records.accounts(at: accounts.map(\.payer.address)).filter { row in chains.contains { $0.owns(row) } }
+    }
+
     /// The same after a restart, and for a standby that takes over.
     var signerName: String {
         let lines = accounts.map { chain, payer in "\(chain.context.nodes.expectedChain?.word ?? "") \(payer.address)" }
@@ -67,13 +72,17 @@ struct Payments: Sendable {
 
     /// `POST payments/ID/cancel`.
     func cancel(_ name: String) async throws -> PaymentReport {
-        let account = try await report(on: name).account
+        let found = try await report(on: name)
+        let account = found.account
         guard let chain = try await chain(named: account.chain) else {
             throw SignerError(
                 .unknownPayment, "That payment is on \(account.chain), but this signer has no node for that chain.",
                 hint: "use the signer that serves that chain")
         }
-        try await chain.cancel(name, of: chain.context.payer(account.sender))
+        let payer = try await chain.context.payer(of: found)
+        try await chain.hold(payer)
+        defer { chain.release(payer) }
+        try await chain.cancel(name, of: payer)
         return try await report(on: name)
     }
 

@@ -4,6 +4,7 @@
 package import GatewayAccess
 import PaymentEngine
 package import PaymentJournal
+package import SignerClient
 import Synchronization
 
 /// How the signer sends transactions, and looks after them.
@@ -23,16 +24,14 @@ package struct SendingOptions: Sendable {
     package var stuckAfter = EngineSettings().stuckAfter
     /// How many blocks make a transaction final, its own included; nil if the node's `finalized` decides.
     package var confirmations: Int64?
-    /// nil if the signer continues the journal's open payments from its start.
-    package var gate: SendingGate?
+    /// Set in a command's signer, which signs only what it's given. A service continues all open payments at once.
+    var gate: SendingGate?
     /// If set, it must allow each payment, and the signer signs nothing else.
     package var screening: ScreeningProgram?
+    /// A running signer that sends for the wallet of a sweep's top-ups, so that this one must request them there.
+    package var topUpSigner: SignerClient?
     /// Opens the audit log at the signer's gateway.
     package var log: (@Sendable (GatewayClient) -> PaymentLog)?
-    /// Set in the signer of a sweep.
-    var sweep: SweepScope?
-    /// The journal of ``state``, if an earlier signer of this process has opened it, and so holds its locks.
-    var openJournal: Journal?
 
     package init() {}
 
@@ -46,18 +45,16 @@ package struct SendingOptions: Sendable {
             resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
             stuckAfter: stuckAfter, screens: screening != nil)
         settings.allowsEqualTransfers = allowsEqualTransfers
+        settings.continuesAllPayments = gate == nil
         return settings
     }
 }
 
-/// Keeps a signer inside a command from continuing earlier payments, until a person has agreed to pay.
-package final class SendingGate: Sendable {
+/// Keeps a signer inside a command from working on open payments, until a person has agreed to pay.
+final class SendingGate: Sendable {
     private let opened = Atomic(false)
-
-    package init() {}
 
     var isOpen: Bool { opened.load(ordering: .acquiring) }
 
-    /// Lets the signer sign and send the journal's open payments.
-    @Sendable package func open() { opened.store(true, ordering: .releasing) }
+    func open() { opened.store(true, ordering: .releasing) }
 }

@@ -17,6 +17,7 @@ import Timing
 struct PaymentCalls: PaymentService {
     let payments: Payments
     let terms: PaymentTerms
+    let sweeps = SweepJobs()
 
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment { try await terms.submit(order).reported }
 
@@ -37,6 +38,12 @@ struct PaymentCalls: PaymentService {
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
         try await payments.journal.write { try $0.announce(list, caller: payments.caller) }
         return StoredAnnouncement { $0.count = Int64(list.payments.count) }
+    }
+
+    func sweep(_ order: SweepOrder) async throws -> SweepProgress { try await sweeps.start(order, terms) }
+
+    func progress(ofSweep id: String, _ selection: SweepSelection) async throws -> SweepProgress {
+        try sweeps.progress(of: id, after: selection.skipped, at: payments.clock.instant)
     }
 
     func recover(_ step: RecoveryStep) async throws -> RecoveryProgress {
@@ -140,6 +147,14 @@ struct OwnSigner: PaymentService {
 
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
         try await make(.announce) { try await calls.announce(list) }
+    }
+
+    func sweep(_ order: SweepOrder) async throws -> SweepProgress {
+        try await make(.sweep) { try await calls.sweep(order) }
+    }
+
+    func progress(ofSweep id: String, _ selection: SweepSelection) async throws -> SweepProgress {
+        try await make(.sweepProgress) { try await calls.progress(ofSweep: id, selection) }
     }
 
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {

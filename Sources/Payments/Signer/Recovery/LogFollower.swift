@@ -25,16 +25,10 @@ struct LogFollower {
     /// nil before the first term.
     private var schedule: ReadingSchedule?
 
-    private init(_ payments: Payments, log: PaymentLog?) {
+    init(_ payments: Payments, client: WalletClient, options: SendingOptions) {
+        let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
         self.payments = payments
         self.log = log?.waitingAtRateLimit(on: payments.clock)
-    }
-
-    /// The signer's follower, and in a sweep that of the deposits.
-    static func all(for payments: Payments, client: WalletClient, options: SendingOptions) -> [LogFollower] {
-        let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
-        let readings = [payments.readings, options.sweep?.depositReadings].compactMap(\.self)
-        return readings.map { LogFollower(payments.followed(through: $0), log: log) }
     }
 
     private var readings: LogReadings { payments.readings }
@@ -186,7 +180,7 @@ private struct Start: Sendable {
     private(set) var reportWithoutAddress = LogReport(LogReading(hasNoLog: true))
 
     init(of accounts: [AccountName], of payments: Payments, in records: Records) throws {
-        let rows = try payments.followedRows(in: records)
+        let rows = try payments.rows(in: records)
         comparisons = try LogComparison.all(of: accounts, rows: rows, caller: payments.caller, in: records)
         hasMark = try records.stopsNewAccounts()
         event = try records.lastEvent()

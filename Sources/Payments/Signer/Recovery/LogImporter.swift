@@ -56,7 +56,7 @@ struct LogImporter: Sendable {
 
     /// - Parameter news: what an address's engine must hear, if anything, by its row in the journal.
     func tellEngines(_ news: (AccountName, AccountRow?) -> LogReport?) async throws {
-        let all = try await payments.journal.read { try $0.accounts() }
+        let all = try await payments.journal.read { try $0.accounts(at: payments.accounts.map(\.payer.address)) }
         let rows = Dictionary(all.map { (AccountName($0), $0) }) { first, _ in first }
         for account in payments.knownAccounts {
             guard let report = news(account.name, rows[account.name]) else { continue }

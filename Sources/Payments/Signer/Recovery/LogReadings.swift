@@ -119,44 +119,14 @@ extension LogReport {
 }
 
 extension ChainContext {
-    /// Those of the follower that reads for this address.
-    func readings(for payer: Payer) -> LogReadings {
-        guard let sweep = options.sweep, sweep.isExempt(payer) else { return readings }
-        return sweep.depositReadings
-    }
-
-    func isExempt(_ payer: Payer) -> Bool { options.sweep?.isExempt(payer) == true }
-
-    /// An exempt address reads the log only if its journal is restored, or it meets an unknown nonce.
+    /// A deposit address reads no log.
     func report(_ demand: LogDemand, for payer: Payer, on chain: ChainName) async -> LogReport {
-        let account = AccountName(chain: chain, address: payer.address)
-        if isExempt(payer), demand == .known,
-            (try? await journal.read { try $0.isRestored(payer.address.bytes, on: chain.id) }) == false
-        {
-            return LogReport()
-        }
-        return await readings(for: payer).report(demand, for: account, in: journal.term)
+        guard !payer.isDeposit else { return LogReport() }
+        return await readings.report(demand, for: AccountName(chain: chain, address: payer.address), in: journal.term)
     }
 }
 
 extension Payments {
-    /// The same payments for another follower, which reads for the addresses that have these readings.
-    func followed(through other: LogReadings) -> Payments {
-        Payments(chains: chains, journal: journal, readings: other, monitor: monitor, caller: caller, clock: clock)
-    }
-
-    /// The addresses that ``readings`` are for.
-    var followedAccounts: [(chain: any PayingChain, payer: Payer)] {
-        accounts.filter { chain, payer in chain.context.readings(for: payer) === readings }
-    }
-
-    /// The journal's rows of those addresses.
-    func followedRows(in records: Records) throws -> [AccountRow] {
-        let addresses = Set(followedAccounts.map(\.payer.address))
-        return try records.accounts().filter { row in addresses.contains(row.sender) && chains.contains { $0.owns(row) }
-        }
-    }
-
     var role: SignerHealth.Role {
         guard journal.isUsable else { return .withoutJournal }
         guard let term = journal.term else { return .standby }

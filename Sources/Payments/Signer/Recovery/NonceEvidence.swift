@@ -41,7 +41,7 @@ extension Payments {
     /// - Returns: why a count is missing.
     func countUsedNonces() async -> String? {
         await withTaskGroup(of: String?.self) { group in
-            for (chain, payer) in followedAccounts where payer.network == .ethereum {
+            for (chain, payer) in accounts where payer.network == .ethereum {
                 group.addTask {
                     do {
                         let name = AccountName(chain: try await chain.context.nodes.name(), address: payer.address)

@@ -163,7 +163,7 @@ extension AccountName {
 extension Payments {
     /// Without a chain whose node has never responded, so that it holds up no other.
     var knownAccounts: [KnownAccount] {
-        followedAccounts.compactMap { chain, payer in
+        accounts.compactMap { chain, payer in
             chain.context.nodes.expectedChain.map {
                 KnownAccount(chain: chain, payer: payer, name: AccountName(chain: $0, address: payer.address))
             }

@@ -37,6 +37,15 @@ extension Records {
         }
     }
 
+    /// A deposit address's engine ends its account's mark without reading the log. Any other payment from that address
+    /// must still wait for a complete reading.
+    func keepDoubt(about row: AccountRow) throws {
+        guard try hasPayments(of: row) else { return }
+        var bookmark = try bookmarks(of: [AccountName(row)], caller: "")[0].bookmark
+        bookmark.doubt.hasGoneBack = true
+        try save(bookmark, of: AccountName(row))
+    }
+
     func save(_ bookmark: Bookmark, of account: AccountName) throws {
         let sql = "INSERT INTO log_positions VALUES (?, ?2) ON CONFLICT (number) DO UPDATE SET body = ?2"
         try database.queue(sql, [Bookmark.key(of: account), bookmark])

@@ -13,9 +13,10 @@ struct SignerRoute: Sendable {
     let call: SignerCall
     /// From its path; empty if the call has none.
     let parameter: String
-    /// From the queries of `GET payments` and `GET events`.
+    /// From the queries of `GET payments`, `GET events` and `GET sweeps/ID`.
     let payments: PaymentSelection
     let events: EventSelection
+    let sweeps: SweepSelection
     let method: Call.Method
     /// Whether strangers can ask for it.
     let isOpen: Bool
@@ -37,6 +38,7 @@ struct SignerRoute: Sendable {
         self.parameter = call == .signBytes ? String(parameter) : try parameter.withoutPercents()
         payments = try PaymentSelection(query: call == .list ? query : "", percentDecoded: \.percentDecoded)
         events = try EventSelection(query: call == .events ? query : "")
+        sweeps = try SweepSelection(query: call == .sweepProgress ? query : "")
         method = declaration.method
         isOpen = declaration.roles == nil
         guard given == method || head.method == .HEAD && isOpen else {
@@ -52,7 +54,7 @@ extension SignerCall {
     var isServedWithScreening: Bool {
         switch self {
         case .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI, .publicKeys: true
-        case .pay, .list, .show, .cancel, .check, .announce, .confirm, .recover: true
+        case .pay, .list, .show, .cancel, .check, .announce, .sweep, .sweepProgress, .confirm, .recover: true
         case .wallet(.address), .wallet(.account), .wallet(.create): true
         // `EthereumMethods` refuses each method that returns a signature.
         case .rpc: true

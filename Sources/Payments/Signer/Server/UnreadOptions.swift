@@ -38,8 +38,8 @@ enum UnreadOptions {
 
     static func refuse(query: Substring, headers: HTTPHeaders, on call: SignerCall) throws(RequestError) {
         switch call {
-        case .upcheck, .healthcheck, .ready, .metrics, .openAPI, .list, .events:
-            // The last two read their own queries, and the others decide nothing.
+        case .upcheck, .healthcheck, .ready, .metrics, .openAPI, .list, .events, .sweepProgress:
+            // The last three read their own queries, and the others decide nothing.
             return
         case .show, .balances, .budgets, .publicKeys:
             // The client would take the response for one that is filtered.
@@ -47,7 +47,7 @@ enum UnreadOptions {
             throw RequestError(
                 .unknownField, message: "This call can't filter by \(filter.name).",
                 hint: "remove the query parameter, and filter the response")
-        case .rpc, .pay, .cancel, .check, .announce, .confirm, .recover, .wallet, .signBatch, .signBytes:
+        case .rpc, .pay, .cancel, .check, .announce, .sweep, .confirm, .recover, .wallet, .signBatch, .signBytes:
             guard parameters(in: query).allSatisfy({ isHarmless($0.name, $0.value) }) else {
                 throw RequestError(
                     .unknownField, message: "This call doesn't accept query parameters. Nothing was done.", hint: hint)

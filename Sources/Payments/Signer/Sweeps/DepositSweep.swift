@@ -18,8 +18,7 @@ import Timing
 
 /// Carries out the ``SweepPlan`` of one deposit.
 ///
-/// Its sweeps are numbered from 1, in the ids `sweep:CHAIN:SYMBOL:ADDRESS:NUMBER`. Their top-ups add `:gas1`, `:gas2`
-/// and so on. So the journal tells which sweep is the last, and the next begins only when that is final.
+/// The journal's ``SweepID``s tell which sweep is the last, and the next begins only when that is final.
 struct DepositSweep: Sendable {
     enum Phase {
         /// It requests nothing until ``SweepAdmission`` lets it.
@@ -41,10 +40,11 @@ struct DepositSweep: Sendable {
     private let route: SweepRoute
     private let payer: Payer
     private var plan: SweepPlan
-    /// nil until the journal was read.
-    private var number: Int?
-    private var topUpCount = 0
-    private var hasImportedTopUps = false
+    private var history = SweepHistory(steps: [], others: [])
+    /// nil while the journal has no sweep to continue, and the deposit wasn't found worth a new one.
+    private var number: Int64?
+    /// The last one that the journal has for this sweep.
+    private var topUpID: SweepID?
     private var hasWaited = false
     private var isKnownToHaveGas = false
     private var balanceWait: BalanceWait?
@@ -60,14 +60,17 @@ struct DepositSweep: Sendable {
         self.route = route
         self.payer = payer
         plan = SweepPlan(isCoin: route.asset.contract == nil, minimum: route.minimum)
-        result = SweepResult(data: payer.wallet.seedData ?? "", address: payer.address.description)
+        result = SweepResult {
+            $0.data = payer.wallet.seedData ?? ""
+            $0.address = payer.address.description
+        }
     }
 
     var rank: SweepRank { SweepRank(hasBegun: plan.hasBegun, size: plan.move?.amount ?? deposit) }
 
     /// Finds its rank, or that there is nothing to do.
     mutating func survey() async {
-        let patience = route.mover.patience
+        let patience = route.patience
         do {
             try await patience.retrying {
                 try await readJournal()
@@ -83,7 +86,7 @@ struct DepositSweep: Sendable {
 
     /// Finds its claim. A sweep that has nothing to request yet needs no admission, but its claim counts.
     mutating func price() async {
-        let patience = route.mover.patience
+        let patience = route.patience
         do {
             let step = try await patience.retrying { try await priceNextStep() }
             switch step {
@@ -100,14 +103,14 @@ struct DepositSweep: Sendable {
     mutating func admit() { phase = .admitted }
 
     mutating func leave(because obstacle: SweepObstacle) {
-        fail(obstacle.sentence, hint: nil, needsConfirmation: false)
+        fail(obstacle.sentence, hint: nil)
         recordRemainder(reason: obstacle.reason.rawValue, obstacle.sentence)
     }
 
     /// A wallet with gas stays queued. It needs a smaller top-up or none, so its sweep may still fit the fee budget.
     mutating func leaveIfWithoutGas(because obstacle: SweepObstacle) async {
         guard !plan.hasBegun, !isKnownToHaveGas else { return }
-        let patience = route.mover.patience
+        let patience = route.patience
         do {
             let coins = try await patience.retrying { try await readCoins() }
             if coins == .zero { leave(because: obstacle) } else { isKnownToHaveGas = true }
@@ -118,7 +121,7 @@ struct DepositSweep: Sendable {
 
     /// Takes steps until it has to wait, or is over.
     mutating func advance() async {
-        let patience = route.mover.patience
+        let patience = route.patience
         do {
             while phase == .admitted {
                 let priced = pricedStep.take()
@@ -143,25 +146,28 @@ struct DepositSweep: Sendable {
             phase = .over
             result.problem = delay.sentence
         case let refusal as SignerRefusal:
-            let hint = advice.hint(
-                for: refusal, topUp: plan.hasRequestedMove ? nil : topUpID(topUpCount), at: route.clock.now)
-            fail(refusal.sentence, hint: hint, needsConfirmation: refusal.needsConfirmation)
-        case let failure as CommandFailure: fail(failure.sentence, hint: nil, needsConfirmation: false)
+            let topUp = plan.hasRequestedMove ? nil : topUpID?.text
+            let hint = advice.hint(for: refusal, topUp: topUp, at: route.clock.now)
+            fail(refusal.sentence, hint: hint)
+        case let failure as CommandFailure: fail(failure.sentence, hint: nil)
         default:
             let error = SignerError(error)
-            fail(error.sentence, hint: error.hint, needsConfirmation: error.isOf(.needsConfirmation))
+            fail(error.sentence, hint: error.hint)
         }
     }
 
     // MARK: The journal
 
-    private var moveID: String { route.moveID(number ?? 1, of: payer) }
-
-    private func topUpID(_ count: Int) -> String { "\(moveID):gas\(count)" }
+    /// - Parameter count: 0 for the move.
+    private func id(ofTopUp count: Int) throws -> SweepID {
+        guard let number else { throw SignerError(.failed, .internal, "The sweep has no ID yet.") }
+        return SweepID(deposit: route.name(of: payer), number: number, topUp: count)
+    }
 
     private mutating func readJournal() async throws {
-        if number == nil { number = try await route.currentNumber(of: payer) }
-        result.move = try await route.mover.find(moveID)
+        history = try await route.history(of: payer)
+        if number == nil { number = try await route.unfinishedSweep(in: history, of: payer) }
+        if number != nil { result.move = try await route.find(id(ofTopUp: 0)) }
         if let to = result.move?.to, route.names.chain.address(written: to) != route.destination {
             throw CommandFailure.failed(
                 """
@@ -171,21 +177,18 @@ struct DepositSweep: Sendable {
         }
         plan.move = try result.move.map { try SweepPlan.Recorded($0, in: route.asset) }
         guard !plan.isCoin, plan.move.map({ [.needsRequest, .lacksCoins].contains($0.stage) }) ?? true else { return }
-        // Showing a final payment costs the signer a call to the node.
-        if result.topUp?.isFinal == false { result.topUp = try await route.funder.find(topUpID(topUpCount)) }
-        while let next = try await route.funder.find(topUpID(topUpCount + 1)) {
-            topUpCount += 1
-            result.topUp = try await route.isFromEarlierJournal(next) ? nil : next
+        if let last = history.topUp(forSweep: number), last != topUpID {
+            result.topUp = try await route.find(topUp: last, forSweep: number)
+            topUpID = last
+        } else if let topUpID, result.topUp?.isFinal == false {
+            result.topUp = try await route.find(topUpID)
         }
         plan.topUp = try result.topUp.map { try SweepPlan.Recorded($0, in: route.names.coin) }
     }
 
-    private mutating func renumber() async throws {
-        number = nil
-        topUpCount = 0
-        result.topUp = nil
-        plan.topUp = nil
-        try await readJournal()
+    /// A survey doesn't, because its engine may stop a moment later.
+    private func resumeOpenSteps() {
+        for step in [result.move, result.topUp] { route.resume(step, of: payer) }
     }
 
     /// The signer retries a move by itself, so that may have just been mined.
@@ -206,6 +209,7 @@ struct DepositSweep: Sendable {
 
     private mutating func priceNextStep() async throws -> SweepPlan.Step {
         try await readJournal()
+        resumeOpenSteps()
         claim = SweepClaim()
         if let step = plan.stepWithoutBalances, step != .wait || Self.isSigned(result.move) { return step }
         guard let reading = try await readWallet() else { return plan.stepWithoutBalances ?? .stop(.nothingToSweep) }
@@ -219,7 +223,7 @@ struct DepositSweep: Sendable {
         case .topUp(let amount, _): claim.topUp = try await route.topUp(of: amount, for: payer)
         case .wait:
             if plan.isCoin { transfer = try await route.transfer(of: rank.size, from: payer) }
-            if let topUp = plan.topUp, result.topUp?.goesOn == true, route.order.gasSource != nil {
+            if let topUp = plan.topUp, result.topUp?.goesOn == true, route.order.gasFrom != nil {
                 claim.topUp = try await route.topUp(of: topUp.amount, for: payer)
             }
         }
@@ -242,6 +246,7 @@ struct DepositSweep: Sendable {
 
     private mutating func nextStep() async throws -> SweepPlan.Step {
         try await readJournal()
+        resumeOpenSteps()
         reduceClaim()
         if let step = plan.stepWithoutBalances { return step }
         let steps = [plan.move, plan.topUp]
@@ -262,7 +267,11 @@ struct DepositSweep: Sendable {
             throw CommandFailure.failed("The node now reports a smaller deposit. Run the command again.")
         }
         deposit = balance
-        result.isUnused = deposit == .zero && number == 1 && plan.move == nil
+        result.isUnused = deposit == .zero && history.isEmpty
+        guard number == nil, plan.isWorthSweeping(deposit) else { return }
+        // After the balance, which can show that an earlier sweep has been mined.
+        let block = try await route.chain.head()
+        number = history.newNumber(atBlock: block)
     }
 
     private func readCoins() async throws -> Amount {
@@ -277,14 +286,8 @@ struct DepositSweep: Sendable {
             guard plan.stepWithoutBalances == nil else { return nil }
         }
         guard plan.isWorthSweeping(deposit) else { return nil }
-        if route.order.confirmsJournal { try await route.confirm(payer) }
         // No coins go to a deposit from which this signer may not send.
         try await route.chain.check(payer)
-        // That check can import the sweeps of another journal.
-        if plan.move == nil, try await route.mover.find(moveID) != nil {
-            try await renumber()
-            guard plan.stepWithoutBalances == nil, plan.isWorthSweeping(deposit) else { return nil }
-        }
         let coins = plan.isCoin ? deposit : try await readCoins()
         // A node refuses to estimate a payment of all coins, because that leaves none for the fee.
         let transfer = try await route.transfer(of: plan.isCoin ? Amount(1) : rank.size, from: payer)
@@ -300,10 +303,6 @@ struct DepositSweep: Sendable {
             guard plan.move?.stage == .mined else { throw error }
             return nil
         }
-        if !plan.isCoin, coins < reserve.usual, !exchange(&hasImportedTopUps, with: true) {
-            await route.importTopUps()
-            try await readJournal()
-        }
         let step = plan.step(deposit: deposit, coins: coins, reserve: reserve.usual, least: reserve.least)
         return Reading(step: step, coins: coins, reserve: reserve, transfer: transfer)
     }
@@ -311,21 +310,20 @@ struct DepositSweep: Sendable {
     private mutating func topUp(_ amount: Amount, isNew: Bool) async throws {
         plan.requestedTopUp = isNew ? .new : .repeated
         plan.hasToppedUpForMove = plan.move != nil
-        try await route.pay(topUp: topUpID(isNew ? topUpCount + 1 : topUpCount), of: amount, to: payer)
+        var requested = try history.unused(from: id(ofTopUp: 1))
+        if !isNew, let topUpID { requested = topUpID }
+        try await route.pay(topUp: requested, of: amount, to: payer)
     }
 
     private mutating func move(_ amount: Amount) async throws {
         plan.hasRequestedMove = true
-        _ = try await route.mover.pay(
-            moveID, route.asset.text(amount), to: route.destination.description,
-            of: .named(route.order.destination.name),
-            from: result.address, on: route.names.chain, note: note)
+        try await route.pay(move: id(ofTopUp: 0), of: amount, from: payer, note: note)
     }
 
     /// A coin has no top-up that names its wallet in the audit log. A new note would repeat a rejected request.
     private var note: String? {
         if let move = result.move { return move.note }
-        let label = "\(route.order.seedType) \(result.data)"
+        let label = "\(route.seedType) \(result.data)"
         let isPlain = !result.data.isEmpty && label.utf8.allSatisfy { (0x20...0x7E).contains($0) }
         return plan.isCoin && isPlain && label.count <= Self.longestNote ? label : nil
     }
@@ -356,19 +354,20 @@ struct DepositSweep: Sendable {
     }
 
     private mutating func recordRemainder(reason: String, _ explanation: String) {
-        let amount = WholeUnits(deposit, decimals: route.asset.decimals)
-        result.remainder = SweepResult.Remainder(amount: amount, reason: reason, explanation: explanation)
+        result.left = "\(WholeUnits(deposit, decimals: route.asset.decimals)) \(route.asset.symbol)"
+        result.reason = reason
+        result.explanation = explanation
     }
 
     private var advice: SweepAdvice {
-        SweepAdvice(moveID: moveID, seedType: route.order.seedType, seedData: result.data, chain: route.names.chain)
+        SweepAdvice(
+            moveID: (try? id(ofTopUp: 0).text) ?? "ID", seedType: route.seedType, seedData: result.data,
+            chain: route.names.chain, isInCommand: route.chain.context.options.gate != nil)
     }
 
-    private mutating func fail(_ sentence: String, hint: String?, needsConfirmation: Bool) {
+    private mutating func fail(_ sentence: String, hint: String?) {
         phase = .over
         result.state = .failed
-        let confirmation = "If no payment from this wallet will be repeated with a previously used ID, add --confirm"
-        let wayOut = needsConfirmation && route.chain.context.isExempt(payer) ? confirmation : hint
-        result.problem = sentence + (wayOut.map { " Hint: \($0)" } ?? "")
+        result.problem = sentence + (hint.map { " Hint: \($0)" } ?? "")
     }
 }

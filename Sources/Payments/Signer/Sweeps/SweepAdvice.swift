@@ -17,11 +17,16 @@ struct SweepAdvice {
     let seedType: String
     let seedData: String
     let chain: ChainName
+    /// Whether the signer is inside a command, so that the next command needs one of its own.
+    let isInCommand: Bool
 
-    var wayToCancel: String { " Or cancel it, with the same --caller and --state: \(cancelCommand)" }
+    var wayToCancel: String { " Or cancel it, with \(sameSigner): \(cancelCommand)" }
+
+    private var sameSigner: String { isInCommand ? "the same --caller and --state" : "the same signer" }
 
     private var cancelCommand: String {
-        "renclave payments cancel \(moveID.shellWord) --type \(seedType.shellWord) \(seedData.asSeedDataOption) "
+        guard isInCommand else { return "renclave payments cancel \(moveID.shellWord)" }
+        return "renclave payments cancel \(moveID.shellWord) --type \(seedType.shellWord) \(seedData.asSeedDataOption) "
             + "--node \(chain.word)=URL"
     }
 
@@ -32,7 +37,7 @@ struct SweepAdvice {
         if refusal.reason == Reason.rejected.rawValue {
             let step = topUp.map { "cancel \($0.quoted) from the wallet of --gas-from" } ?? cancelCommand
             return "ask the approvers first, because the next sweep is a new payment that a budget can permit; "
-                + "to allow it, cancel this one with the same --caller and --state: \(step)"
+                + "to allow it, cancel this one with \(sameSigner): \(step)"
         }
         let neverFits = refusal.reason == Reason.overBudget.rawValue && refusal.fields.retryAfter == nil
         return neverFits

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NodeAccess
-import SignerClient
 import Timing
 
-/// The sweeps of one signer. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
+/// Sweeps that run together. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
 struct SweepBatch {
     /// How many deposits call the node at a time.
     private static let width = 8
@@ -18,13 +16,13 @@ struct SweepBatch {
     /// Of the sweeps of earlier batches that wait for approvals.
     var earlierClaims: [SweepClaim<PricedStep>] = []
 
-    init(_ deposits: some Sequence<Payer>, on route: SweepRoute) {
+    init(_ sweeps: [DepositSweep], on route: SweepRoute) {
         self.route = route
-        sweeps = deposits.map { DepositSweep(of: $0, on: route) }
+        self.sweeps = sweeps
     }
 
     /// Ranks the deposits, and requests nothing.
-    mutating func survey() async { await update(Array(sweeps.indices)) { await $0.survey() } }
+    mutating func survey() async { await update(queue) { await $0.survey() } }
 
     /// Continues until each sweep is over, or the time is.
     ///
@@ -35,10 +33,10 @@ struct SweepBatch {
         var pause = Self.pauses.lowerBound
         while true {
             if claims.allSatisfy({ $0.steps.isEmpty || $0.awaitsApproval }) { isFull = false }
-            while !isFull, !queue.isEmpty, isOnePass || route.mover.patience.timeLeft > .zero { await admitNext() }
+            while !isFull, !queue.isEmpty, isOnePass || route.hasTime { await admitNext() }
             await update(sweeps.indices.filter { sweeps[$0].phase == .admitted }) { await $0.advance() }
             if !isLast, queue.isEmpty, claims.allSatisfy(\.awaitsApproval) { return }
-            guard sweeps.contains(where: { $0.phase != .over }), route.mover.patience.timeLeft > .zero else { return }
+            guard sweeps.contains(where: { $0.phase != .over }), route.hasTime else { return }
             try await route.clock.pause(for: pause)
             pause = min(pause * 2, Self.pauses.upperBound)
         }

@@ -5,7 +5,6 @@ import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
-import LogGaps
 import Networks
 import NodeAccess
 import NodeCache
@@ -33,7 +32,7 @@ extension RulesForecast: SweepForecast {
     mutating func add(_ step: PricedStep) -> Outcome { add(step.use, by: step.caller, feeMargin: step.feeMargin) }
 }
 
-/// What all deposits of a run share.
+/// What all deposits of a job share.
 struct SweepRoute: Sendable {
     /// One of the wallets of a sweep.
     struct Party: Sendable {
@@ -47,78 +46,74 @@ struct SweepRoute: Sendable {
     private static let mostSurveys = 8
 
     let order: SweepOrder
+    let seedType: String
     let chain: any PayingChain
     let names: ChainNames
     let asset: Currency
     let minimum: Amount
-    /// The signer with the deposit wallets, and the one that pays the top-ups.
-    let mover: SignerClient
-    let funder: SignerClient
-    private let payments: Payments
+    let patience: NodePatience
+    /// Whether anyone still waits for the job.
+    let isWanted: @Sendable () -> Bool
+    private let terms: PaymentTerms
     private let recipient: Party
-    private var gasSource: Party?
+    private let gasSource: Party?
 
-    init(_ order: SweepOrder, _ terms: PaymentTerms, through client: SignerClient) async throws {
-        let chain = terms.payments.chains[0]
-        do {
-            try terms.payments.journal.requireDurable()
-            let name = try await client.patience.retrying { try await chain.context.nodes.chain() }
-            names = try await terms.rules.names(on: name)
-        } catch let error as SignerError {
-            throw CommandFailure.failed(error.sentence, hint: error.hint)
+    /// Refuses an order that can't work.
+    init(
+        _ order: SweepOrder, _ terms: PaymentTerms, patience: NodePatience, isWanted: @escaping @Sendable () -> Bool
+    ) async throws {
+        if let caller = order.caller, caller != terms.payments.caller {
+            throw RequestError(.outOfRange, field: "caller", message: "The signer has another caller.")
         }
-        let assets = names.currencies.filter { $0.symbol == order.symbol }
-        guard assets.count == 1 else {
-            throw CommandFailure.failed(
-                "The rules have no asset \(order.symbol.quoted) on \(names.chain).",
-                hint: "Members can add it with: renclave rules add deposits")
-        }
-        asset = assets[0]
+        try terms.payments.journal.requireDurable()
+        _ = try terms.payments.journal.requireTerm()
+        let rules = try await terms.rules.recent()
+        let chain = try await order.payingChain(among: terms, under: rules)
+        let names = terms.rules.names(on: try await chain.context.nodes.chain(), in: rules)
+        try order.requireRuleForType(among: rules, on: names.chain.network)
+        let destination = try order.wallet(named: order.to, in: rules, on: names.chain.network)
+        let gasWallet = try order.gasFrom.map { try order.wallet(named: $0, in: rules, on: names.chain.network) }
+        let asset = try order.asset(among: names)
         let usualMinimum = Self.isStablecoin(asset, on: names.chain) ? "1" : "0"
         guard let minimum = Amount(order.minimum ?? usualMinimum, decimals: asset.decimals) else {
-            throw CommandFailure.misuse("--min must be a number with at most \(asset.decimals) decimal places.")
+            throw RequestError(
+                .outOfRange, field: "min",
+                message: "--min must be a number with at most \(asset.decimals) decimal places.")
         }
+        var gasSource: Party?
+        if let gasWallet {
+            let party = try await Self.party(gasWallet, on: names.chain, chain.context.client)
+            let isOwn = chain.context.payers.contains { $0.address == party.payer.address }
+            guard isOwn || chain.context.options.topUpSigner != nil else {
+                throw SignerError(
+                    .unknownAccount, "The wallet of --gas-from isn't one of the signer's wallets.",
+                    hint: "name one of those, or add this one to the renclave signer command line")
+            }
+            gasSource = party
+        }
+        recipient = try await Self.party(destination, on: names.chain, chain.context.client)
+        self.gasSource = gasSource
         self.order = order
         self.chain = chain
+        self.names = names
+        self.asset = asset
         self.minimum = minimum
-        payments = terms.payments
-        mover = client
-        funder = order.gasSigner ?? client
-        recipient = try await Self.party(order.destination, on: names.chain, chain.context.client)
-        if let gas = order.gasSource { gasSource = try await Self.party(gas, on: names.chain, chain.context.client) }
-    }
-
-    /// Imports the top-ups of other journals, unless a running signer pays them, which has done that.
-    func importTopUps() async {
-        guard gasSource != nil, order.gasSigner == nil else { return }
-        _ = await payments.readings.firstReport(in: payments.journal.term)
+        self.patience = patience
+        self.isWanted = isWanted
+        self.terms = terms
+        seedType = order.depositType
     }
 
     var clock: any SignerClock { chain.context.clock }
 
-    /// Whether only the audit log has this top-up, and it can't change a balance any more. Then only its ID matters,
-    /// and a node may not even know its outcome.
-    func isFromEarlierJournal(_ topUp: ReportedPayment) async throws -> Bool {
-        guard order.gasSigner == nil, let id = topUp.id,
-            let payment = try await payments.report(withID: PaymentID(id))?.payment, payment.caller == nil
-        else { return false }
-        // A transaction with a nonce never expires, so it counts while the signer waits for its outcome.
-        if names.chain.evmID != nil, topUp.state == .waiting { return false }
-        return topUp.isFinal || clock.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
-    }
+    private var topUpSigner: SignerClient? { chain.context.options.topUpSigner }
 
-    /// For `--confirm`. It reads the audit log only if the deposit can't send without that, and never vouches for a
-    /// named wallet's part of the log.
-    func confirm(_ deposit: Payer) async throws {
-        do {
-            _ = try await chain.confirm(deposit, lacking: nil)
-        } catch let error as SignerError where error.circumstance == .restoredJournal {
-            guard chain.context.isExempt(deposit) else { throw error }
-            let readings = chain.context.readings(for: deposit)
-            let missing = readings.status.report?.missingIDs ?? []
-            try await payments.followed(through: readings).confirmLog(accepting: Set(missing))
-            _ = try await chain.confirm(deposit, lacking: nil)
-        }
+    /// Whether the job may still wait, and begin sweeps.
+    var hasTime: Bool { patience.timeLeft > .zero && isWanted() }
+
+    /// With its proven address. It has no engine yet.
+    func deposit(_ data: String) async throws -> Payer {
+        try await Self.payer(WalletSource(seedType: seedType, seedData: data), on: names.chain, chain.context.client)
     }
 
     var destination: Address { recipient.payer.address }
@@ -131,15 +126,20 @@ struct SweepRoute: Sendable {
             || known.peggedDecimals(of: asset.symbol) == asset.decimals
     }
 
-    private static func party(
-        _ wallet: SweepOrder.Wallet, on chain: ChainName, _ client: WalletClient
-    ) async throws -> Party {
-        guard let address = chain.address(written: wallet.address) else { throw CommandFailure.forged }
-        let path = wallet.source.isImportedKey ? nil : chain.network.defaultPath
-        let payer = Payer(address: address, network: chain.network, wallet: wallet.source, path: path)
+    private static func payer(_ wallet: WalletSource, on chain: ChainName, _ client: WalletClient) async throws -> Payer
+    {
+        let text = try await client.firstAddress(of: wallet, on: chain.network)
+        guard let address = chain.address(written: text) else { throw CommandFailure.forged }
+        let path = wallet.isImportedKey ? nil : chain.network.defaultPath
+        return Payer(address: address, network: chain.network, wallet: wallet, path: path)
+    }
+
+    private static func party(_ wallet: WalletSource, on chain: ChainName, _ client: WalletClient) async throws -> Party
+    {
+        let payer = try await Self.payer(wallet, on: chain, client)
         if let known = try await client.walletID(of: payer) { return Party(payer: payer, walletID: known) }
         // A rule can also list a derived wallet by its ID, which only a caller that may use the wallet is told.
-        return Party(payer: payer, walletID: try? await client.names(of: wallet.source).identifier)
+        return Party(payer: payer, walletID: try? await client.names(of: wallet).identifier)
     }
 
     func requireGasSource() throws(CommandFailure) -> Party {
@@ -151,42 +151,136 @@ struct SweepRoute: Sendable {
         return gasSource
     }
 
-    func pay(topUp id: String, of amount: Amount, to deposit: Payer) async throws {
-        let source = try requireGasSource().payer.address.description
+    // MARK: Paying
+
+    func pay(topUp id: SweepID, of amount: Amount, to deposit: Payer) async throws {
+        let source = try requireGasSource().payer
+        let wallet = OwnWallet.derived(type: seedType, data: deposit.wallet.seedData ?? "")
         do {
-            _ = try await funder.pay(
-                id, names.coin.text(amount), to: deposit.address.description,
-                of: .derived(type: order.seedType, data: deposit.wallet.seedData ?? ""), from: source, on: names.chain)
+            try await pay(id, names.coin.text(amount), from: source, to: deposit.address, of: wallet, note: nil)
         } catch let refusal as SignerRefusal where refusal.needsConfirmation {
-            // `--confirm` is no way out, because it covers only the deposits.
             let hint = refusal.hint(at: clock.now).map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
             throw CommandFailure.failed(refusal.sentence + hint)
         }
     }
 
-    // MARK: Numbers
-
-    func moveID(_ number: Int, of deposit: Payer) -> String {
-        SweepScope.idPrefix(for: deposit.address, of: asset.symbol, on: names.chain) + "\(number)"
+    func pay(move id: SweepID, of amount: Amount, from deposit: Payer, note: String?) async throws {
+        try await pay(id, asset.text(amount), from: deposit, to: destination, of: .named(order.to), note: note)
     }
 
-    /// The last sweep, or the one after it if that is final. The numbers have no gaps, so it bisects.
-    func currentNumber(of deposit: Payer) async throws -> Int {
-        var (known, unknown) = (0, 1)
-        while try await mover.find(moveID(unknown, of: deposit)) != nil { (known, unknown) = (unknown, 2 * unknown) }
-        while unknown - known > 1 {
-            let middle = (known + unknown) / 2
-            if try await mover.find(moveID(middle, of: deposit)) == nil { unknown = middle } else { known = middle }
+    /// As `POST payments` does.
+    private func pay(
+        _ id: SweepID, _ amount: String, from sender: Payer, to address: Address, of wallet: OwnWallet, note: String?
+    ) async throws {
+        let payment = PaymentOrder {
+            $0.terms.id = id.text
+            $0.terms.to = address.description
+            $0.terms.amount = amount
+            $0.terms.chain = names.chain.word
+            $0.terms.note = note
+            $0.from = sender.address.description
+            $0.toWallet = wallet
         }
-        guard known > 0 else { return 1 }
-        var last = try await mover.show(moveID(known, of: deposit))
-        // No signer has watched it since the last run.
-        for _ in 0..<Self.mostSurveys where !last.isFinal {
-            let isUpToDate = try await chain.lookUpMore(for: deposit)
-            last = try await mover.show(moveID(known, of: deposit))
+        if id.topUp > 0, let topUpSigner {
+            _ = try await topUpSigner.pay(payment)
+            return
+        }
+        do {
+            _ = try await patience.retrying { try await terms.submit(payment, from: sender.isDeposit ? sender : nil) }
+        } catch {
+            throw SignerRefusal(SignerError(error))
+        }
+    }
+
+    /// Lets a command's signer continue a step that an earlier sweep has left open.
+    func resume(_ step: ReportedPayment?, of deposit: Payer) {
+        guard let step, step.isOpen, let id = step.id else { return }
+        let senders = [deposit] + (gasSource.map { [$0.payer] } ?? [])
+        for sender in senders where sender.address.description == step.from { chain.give([id], to: sender) }
+    }
+
+    // MARK: The journal
+
+    private var payments: Payments { terms.payments }
+
+    /// Imports the top-ups of other journals, as far as the log can be read.
+    func readAuditLog() async {
+        if !payments.accounts.isEmpty { _ = await payments.readings.ask(.read(after: clock.instant, .nothing)) }
+    }
+
+    /// See ``SweepID/deposit``.
+    func name(of deposit: Payer) -> String { "sweep:\(names.chain.word):\(asset.symbol):\(deposit.address)" }
+
+    func history(of deposit: Payer) async throws -> SweepHistory {
+        let name = name(of: deposit)
+        var steps: [SweepID] = []
+        var others: [SweepID] = []
+        for (id, sender) in try await payments.journal.read({ try $0.sweepIDs(of: name) }) {
+            if id.topUp > 0 || sender == deposit.address.bytes { steps.append(id) } else { others.append(id) }
+        }
+        if let topUpSigner, asset.contract != nil {
+            let listed = try await topUpSigner.list(PaymentSelection(idPrefix: "\(name):"))
+            let ids = listed.reversed().compactMap { $0.id.flatMap { SweepID($0) } }
+            steps += ids.filter { $0.deposit == name && $0.topUp > 0 && !steps.contains($0) }
+        }
+        return SweepHistory(steps: steps, others: others)
+    }
+
+    func find(_ id: SweepID) async throws -> ReportedPayment? {
+        if id.topUp > 0, let topUpSigner { return try await topUpSigner.find(id.text) }
+        return try await payments.report(withID: PaymentID(id.text))?.reported
+    }
+
+    /// The number of the sweep to continue; nil if the next one is new.
+    func unfinishedSweep(in history: SweepHistory, of deposit: Payer) async throws -> Int64? {
+        if let move = history.lastMove, try await !isOver(move, of: deposit) { return move.number }
+        guard let topUp = history.topUpWithoutMove else { return nil }
+        // Another journal can have the move of an old top-up, and of a paid one that this journal didn't request.
+        if let report = try await payments.report(withID: PaymentID(topUp.text)), report.payment.caller != nil {
+            return report.payment.isFinal && isOld(report) ? nil : topUp.number
+        }
+        guard let state = try await topUpSigner?.find(topUp.text)?.state else { return nil }
+        return [.waiting, .rejected, .sent, .stuck].contains(state) ? topUp.number : nil
+    }
+
+    private func isOver(_ move: SweepID, of deposit: Payer) async throws -> Bool {
+        var last = try await find(move)
+        // Perhaps no signer has watched it since the last sweep.
+        for _ in 0..<Self.mostSurveys where last?.isFinal == false {
+            var isUpToDate = true
+            do {
+                isUpToDate = try await chain.lookUpMore(for: deposit)
+            } catch let error as SignerError where error.isOf(.addressInUse) {
+                // That signer is watching it.
+            }
+            last = try await find(move)
             if isUpToDate { break }
         }
-        return last.isOver ? known + 1 : known
+        guard let last else { return true }
+        // No reading of the log will explain a deposit's nonce, but its balance shows what is left to sweep.
+        return last.isOver || deposit.isDeposit && last.state == .outcomeUnknown
+    }
+
+    private func isOld(_ topUp: PaymentReport) -> Bool {
+        clock.now.hasReached(topUp.payment.created.adding(Self.lifetimeOfTopUp))
+    }
+
+    /// nil if another journal has requested this top-up, and it can't change a balance any more. Then only its ID
+    /// matters, and a node may not even know its outcome.
+    func find(topUp id: SweepID, forSweep number: Int64?) async throws -> ReportedPayment? {
+        if let topUpSigner {
+            guard let topUp = try await topUpSigner.find(id.text), topUp.symbol == names.coin.symbol else { return nil }
+            let hasEnded = topUp.isOver || topUp.state == .outcomeUnknown
+            return hasEnded && id.number != number ? nil : topUp
+        }
+        guard let report = try await payments.report(withID: PaymentID(id.text)) else { return nil }
+        let topUp = report.reported
+        // A client can have given its ID to another payment.
+        guard topUp.symbol == names.coin.symbol else { return nil }
+        guard report.payment.caller == nil else { return topUp }
+        // A transaction with a nonce never expires, so it counts while the signer waits for its outcome.
+        if names.chain.evmID != nil, topUp.state == .waiting { return topUp }
+        return topUp.isFinal || isOld(report) ? nil : topUp
     }
 
     // MARK: Pricing
@@ -207,7 +301,7 @@ struct SweepRoute: Sendable {
         let transfer = try await chain.resolve([named], from: source.payer)[0].get()
         let use = try use(transfer.content(await transfer.feeSample()), from: source, to: Party(payer: deposit))
         let own = chain.context.caller
-        guard order.gasSigner != nil else { return PricedStep(use: use, caller: own) }
+        guard topUpSigner != nil else { return PricedStep(use: use, caller: own) }
         // A running signer doesn't tell its caller. If it has another, the enclave refuses before any gas is sent.
         let rules = try await chain.context.rules.recent()
         let callers = [own] + Set(rules.rules.flatMap(\.callers.names)).sorted()

@@ -76,11 +76,13 @@ struct PaymentTerms: Sendable {
     let rules: VerifiedRules
 
     /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
-    func submit(_ order: PaymentOrder) async throws -> PaymentReport {
+    ///
+    /// - Parameter deposit: a deposit address that a sweep holds, and that the order may name as its sender.
+    func submit(_ order: PaymentOrder, from deposit: Payer? = nil) async throws -> PaymentReport {
         let (written, sender) = try (WrittenPayment(order.terms), WrittenPayment.sender(order.from))
         var (warning, known): (String?, PaymentReport?) = (nil, nil)
         do {
-            (warning, known) = try await pay(written, from: sender, toWallet: order.toWallet)
+            (warning, known) = try await pay(written, from: sender, toWallet: order.toWallet, deposit: deposit)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
@@ -97,13 +99,14 @@ struct PaymentTerms: Sendable {
 
     /// - Returns: a warning about the recipient, and the payment if its engine still has it.
     private func pay(
-        _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?
+        _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?, deposit: Payer?
     ) async throws -> (String?, PaymentReport?) {
-        let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
+        let choice = await choice(under: try await rules.recentOrLast(), needing: [written], adding: deposit)
         let (place, payer, names) = try choice.choose(for: written, from: sender)
         let named = try names.transfer(to: written.to, amount: written.amount, isOwnWallet: toWallet != nil)
         var summary = named.summary
         summary.toWallet = toWallet
+        summary.fromWallet = payer.depositWallet
         summary.list = written.list
         do {
             let resolved = try await payments.chains[place].accept(named, from: payer)
@@ -128,7 +131,9 @@ struct PaymentTerms: Sendable {
     }
 
     /// A node without a name is asked for its chain only if a payment may need it, because it may be down.
-    private func choice(under rules: SigningRules, needing written: [WrittenPayment]) async -> ChainChoice {
+    private func choice(
+        under rules: SigningRules, needing written: [WrittenPayment], adding deposit: Payer? = nil
+    ) async -> ChainChoice {
         var options: [ChainChoice.Option] = []
         for context in payments.chains.map(\.context) {
             let (nodes, names) = (context.nodes, rules.names)
@@ -151,7 +156,8 @@ struct PaymentTerms: Sendable {
                     result = .failure(error)
                 }
             }
-            options.append(ChainChoice.Option(network: nodes.network, payers: context.payers, names: result))
+            let payers = context.payers + (deposit.map { [$0] } ?? [])
+            options.append(ChainChoice.Option(network: nodes.network, payers: payers, names: result))
         }
         return ChainChoice(options: options, names: rules.names)
     }

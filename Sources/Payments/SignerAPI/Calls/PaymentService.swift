@@ -15,6 +15,10 @@ package protocol PaymentService: Sendable {
     func check(_ list: ListToCheck) async throws -> CheckedList
     /// Records which rows of a list are still to come.
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement
+    /// Starts a job that sweeps deposits. While that runs, the same order gets the same job.
+    func sweep(_ order: SweepOrder) async throws -> SweepProgress
+    /// Doesn't wait for news.
+    func progress(ofSweep id: String, _ selection: SweepSelection) async throws -> SweepProgress
 
     /// Lets the signer accept new IDs again.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses

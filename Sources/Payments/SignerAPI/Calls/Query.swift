@@ -12,6 +12,9 @@ struct Query {
         for pair in text.split(separator: "&") {
             let name = pair.prefix { $0 != "=" }
             guard names.contains(String(name)) else {
+                guard names.count > 1 else {
+                    throw RequestError(.unknownField, message: "The only query parameter allowed is \(names.joined()).")
+                }
                 let list = names.dropLast().joined(separator: ", ") + " and \(names.last ?? "")"
                 throw RequestError(.unknownField, message: "The only query parameters allowed are \(list).")
             }

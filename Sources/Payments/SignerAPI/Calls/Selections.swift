@@ -15,16 +15,21 @@ package struct PaymentSelection: Sendable {
     private static let limit = Field(
         "limit", Forms.count(in: limits), "The maximum number of payments to return. Defaults to 100.")
     private static let list = Field("list", Text(), "Only return the payments of this list.")
-    static let parameters = Fields([state, list, before, limit])
+    private static let idPrefix = Field("id_prefix", Text(), "Only return payments whose ID begins with this text.")
+    static let parameters = Fields([state, list, idPrefix, before, limit])
 
     package let state: StateName?
     package let list: String?
+    package let idPrefix: String?
     /// Only lower numbers.
     package let before: Int64?
     package let limit: Int64
 
-    package init(state: StateName? = nil, list: String? = nil, before: Int64? = nil, limit: Int64 = 100) {
+    package init(
+        state: StateName? = nil, list: String? = nil, idPrefix: String? = nil, before: Int64? = nil, limit: Int64 = 100
+    ) {
         self.list = list
+        self.idPrefix = idPrefix
         self.state = state
         self.before = before
         self.limit = limit
@@ -40,15 +45,17 @@ package struct PaymentSelection: Sendable {
             try Self.state.form.read(JSONNode(text: word, named: Self.state.name))
         }
         list = try given.text(Self.list.name, percentDecoded: percentDecoded)
+        idPrefix = try given.text(Self.idPrefix.name, percentDecoded: percentDecoded)
         before = try given.number(Self.before.name)
         limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
     }
 
     /// The part of a URL after its question mark.
     package var query: String {
+        func encoded(_ text: String) -> String { text.utf8.map { "%" + Hex.encode([$0]) }.joined() }
         let filters = [
             state.map { "\(Self.state.name)=\($0.rawValue)" }, before.map { "\(Self.before.name)=\($0)" },
-            list.map { "\(Self.list.name)=" + $0.utf8.map { "%" + Hex.encode([$0]) }.joined() },
+            list.map { "\(Self.list.name)=\(encoded($0))" }, idPrefix.map { "\(Self.idPrefix.name)=\(encoded($0))" },
         ]
         return (["\(Self.limit.name)=\(limit)"] + filters.compactMap(\.self)).joined(separator: "&")
     }
@@ -77,4 +84,23 @@ package struct EventSelection: Sendable {
         limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
         wait = .seconds(try given.number(Self.wait.name, in: Self.waits) ?? 0)
     }
+}
+
+/// The query of `GET sweeps/ID`.
+package struct SweepSelection: Sendable {
+    private static let after = Field("after", Forms.count, "Leave out this many results, which you already have.")
+    static let parameters = Fields([after])
+
+    package let skipped: Int
+
+    package init(skipped: Int) { self.skipped = skipped }
+
+    /// Reads the part of a URL after its question mark.
+    package init(query: Substring) throws(RequestError) {
+        let given = try Query(query, names: Self.parameters.names)
+        skipped = Int(try given.number(Self.after.name, in: 0...Int64(SweepOrder.mostDeposits)) ?? 0)
+    }
+
+    /// The part of a URL after its question mark.
+    package var query: String { "\(Self.after.name)=\(skipped)" }
 }

@@ -21,17 +21,16 @@ package enum SignerRole: String, CaseIterable, Sendable {
 
 /// The calls of the signer's API. The server routes by their declarations, and the tool's client calls by them.
 package enum SignerCall: CaseIterable, Equatable, Sendable {
-    case pay, list, show, cancel, check, announce, confirm, recover, balances, events, budgets
+    case pay, list, show, cancel, check, announce, sweep, sweepProgress, confirm, recover, balances, events, budgets
     /// A call of the gateway, to which the signer adds the wallet and the caller's signature.
     case wallet(WalletRequest.Call)
     case signBatch, rpc, publicKeys, signBytes, upcheck, healthcheck, ready, metrics, openAPI
 
     /// `namedAddress` is missing, because it would give the addresses of wallets that the signer does not serve.
     package static let allCases: [Self] = [
-        .list, .pay, .show, .cancel, .check, .announce, .confirm, .recover, .balances, .events, .budgets,
-        .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account), .wallet(.create), .wallet(.export), .rpc,
-        .publicKeys,
-        .signBytes, .upcheck, .healthcheck, .ready, .metrics, .openAPI,
+        .list, .pay, .show, .cancel, .check, .announce, .sweep, .sweepProgress, .confirm, .recover, .balances, .events,
+        .budgets, .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account), .wallet(.create), .wallet(.export),
+        .rpc, .publicKeys, .signBytes, .upcheck, .healthcheck, .ready, .metrics, .openAPI,
     ]
 
     /// The body of a request or a response.
@@ -82,6 +81,8 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
             Self.post(
                 "/lists", "announce", "Tell approvers which rows of a list are still to come. This pays nothing.",
                 [.pay], .object(AnnouncedList.self), .object(StoredAnnouncement.self))
+        case .sweep: Self.startOfSweep
+        case .sweepProgress: Self.progressOfSweep
         case .confirm:
             Self.post(
                 "/payments/confirm", "confirm", "Confirm that the journal contains every ID that has been paid.",
@@ -125,6 +126,19 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
     private static let texts = Body.foreign { List(Text()).schema(.answer) }
     private static let budgetStatus = Body.foreign {
         Fields((BudgetCalls.show.answer.outerFields?.all ?? []).filter { $0.name != "runs" }).schema(.answer)
+    }
+
+    private static var startOfSweep: Declaration {
+        Self.post(
+            "/sweeps", "sweep", "Start a job that sweeps deposits. While it runs, the same request returns that job.",
+            [.pay], .object(SweepOrder.self), .object(SweepProgress.self))
+    }
+
+    private static var progressOfSweep: Declaration {
+        Self.get(
+            "/sweeps/{id}", "sweep_job", "Show the results of a sweep's job.", .object(SweepProgress.self),
+            SweepSelection.parameters
+        ).with(Field("id", Text(), "The job's ID."))
     }
 
     private static func get(

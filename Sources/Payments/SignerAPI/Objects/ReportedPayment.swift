@@ -37,6 +37,7 @@ package struct ReportedPayment: APIObject {
     package var listRejected: Int64?
     package var requiresApprovals = false
     package var isWithdrawing = false
+    package var isOwn = false
     package var warning: String?
     /// Why a node has refused it. The API doesn't have this, so only a signer in the same process reports it.
     package var nodeCauses: [NodeRejection] = []
@@ -86,6 +87,7 @@ package struct ReportedPayment: APIObject {
         Member(
             \.requiresApprovals, "require_approvals", TrueOrAbsent(), "True if its sender has held it for approval."),
         Member(\.isWithdrawing, "withdrawing", TrueOrAbsent(), "True until its request has left the approvers' inbox."),
+        Member(\.isOwn, "own", TrueOrAbsent(), "True for the signer's own payments: sweeps and their top-ups."),
         Member(
             \.warning, "warning", Text().optional,
             "When a payment is submitted or checked: the recipient resembles an address in the rules."),

@@ -5,7 +5,7 @@ import QuotedText
 import Session
 import TextFormats
 
-/// The open payments in this machine's journal. Without a running signer, they continue only with the next `send`.
+/// The open payments in this machine's journal. Without a running signer, each continues only with its own command.
 package enum UnfinishedPayments: Equatable, Sendable {
     case ids([String])
     case unreadable

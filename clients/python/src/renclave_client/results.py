@@ -52,6 +52,8 @@ class Payment(Result):
     """Whether its sender has held it for approval."""
     withdrawing: bool = False
     """Whether its request must still leave the approvers' inbox."""
+    own: bool = False
+    """Whether it is the signer's own payment: a sweep or its top-up."""
     nonce: int | None = None
     """Only on EVM chains."""
     transaction_id: str | None = None

@@ -146,9 +146,6 @@ struct PayoutPlan {
         return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
     }
 
-    /// The addresses that pay.
-    var senders: [String] { checked.chains.map(\.from) }
-
     /// The list that holds the most of these IDs among its open or rejected rows.
     var existingName: String? {
         let names = items.filter { $0.entry.payment?.isOpen == true || $0.isRejectedWithList || $0.isSentAgain }

@@ -200,7 +200,9 @@ struct SendCommand: ToolCommand {
     ) async throws -> CommandStatus {
         let isOpen = plan.hasWork || plan.items.contains { $0.entry.payment?.isOpen == true }
         if plan.hasWork { for line in plan.lines { session.output.remark(line) } }
-        if isOpen { try await nameOtherPayments(beside: plan, through: client, on: session.output) }
+        // As the journal spells them. The signer gets the new ones with their requests.
+        let own = Set(plan.items.compactMap { $0.entry.payment?.id })
+        if isOpen { try await client.nameWaitingPayments(on: session.output) { !own.contains($0.id ?? "") } }
         if plan.hasWork {
             try plan.requireBalance()
             if let obstacle = plan.checked.obstacle { try await clear(obstacle, through: client, in: session) }
@@ -211,7 +213,7 @@ struct SendCommand: ToolCommand {
         for item in plan.items where item.isDue && item.addsHold {
             _ = try await client.pay(item.request, from: item.entry.from, under: plan.terms)
         }
-        if isOpen { client.carryOn() }
+        if isOpen { client.carryOn(with: own) }
         if plan.hasWork, plan.isList {
             session.output.remark(
                 "If you interrupt this, payments that were already requested continue. Run it again to pay the rest.")
@@ -258,18 +260,6 @@ struct SendCommand: ToolCommand {
         }
         session.output.remark("Stopped before finishing. Run the command again to cancel the rest.")
         throw interruption
-    }
-
-    private func nameOtherPayments(
-        beside plan: PayoutPlan, through client: SignerClient, on output: CommandOutput
-    ) async throws {
-        let own = Set(plan.items.map(\.row.id))
-        let others = try await client.paymentsAtRest(from: plan.senders).filter { !own.contains($0.handle ?? "") }
-        guard !others.isEmpty else { return }
-        output.remark(
-            "These earlier payments are still open, and will resume too, unless they were rejected. "
-                + "To stop one, use renclave payments cancel.")
-        for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
     }
 
     /// Only a person may vouch for the journal: `--yes` would turn a lost journal into a second payment of the list.

@@ -77,14 +77,10 @@ struct SignerAccessOptions: ParsableArguments {
                     "Note: With these options, this command has its own signer, and doesn't use "
                         + "\(SignerURLOptions.variable).")
             }
-            var options = try await options(waiting: patience.waiting, in: session)
-            let gate = SendingGate()
-            options.sending.gate = gate
+            let options = try await options(waiting: patience.waiting, in: session)
             let logger = try Self.logger(in: session)
             return try await access.withClient(in: session) { client in
-                try await Signer.withRunning(options, client: client, logger: logger) { signer in
-                    try await body(SignerClient(signer, patience: patience, start: gate.open))
-                }
+                try await Signer.withRunning(options, client: client, logger: logger, patience: patience, body)
             }
         } catch let refusal as SignerRefusal {
             throw failure(refusal)
@@ -133,6 +129,18 @@ struct SignerAccessOptions: ParsableArguments {
         guard !options.chains.isEmpty else { throw missing }
         try journal.apply(to: &options, through: access, in: session)
         return options
+    }
+}
+
+extension SignerClient {
+    /// Names the waiting payments that a signer inside this command leaves alone.
+    func nameWaitingPayments(on output: CommandOutput, where isOther: (ReportedPayment) -> Bool) async throws {
+        let others = try await paymentsAtRest().filter(isOther)
+        guard !others.isEmpty else { return }
+        output.remark(
+            "These earlier payments are still waiting, and this command won't send them. To continue one, repeat its "
+                + "command, or start a signer. To stop one, use renclave payments cancel.")
+        for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
     }
 }
 

@@ -9,12 +9,12 @@ import Intent
 import Networks
 import NodeAccess
 import PaymentLists
-import Protocol
 import QuotedText
 import Rules
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import TextFormats
 import Timing
 
@@ -25,13 +25,15 @@ struct SweepCommand: ToolCommand {
         discussion: """
             When sweeping a token, the command first tops up any deposit wallet that can't pay its fee. It begins \
             only sweeps that the rules and budgets let it finish, largest first. After any failure, run the same \
-            command again: no step is paid twice. If a running signer already sends from the --gas-from wallet, pass \
-            it with --signer.
+            command again: no step is paid twice.
+
+            The command sweeps through the running signer whose URL is in RENCLAVE_SIGNER, or directly with --node. \
+            With both, it requests only the top-ups from that signer.
 
             To create the rules for sweeping, run renclave rules add deposits.
             """,
         examples: [
-            "renclave sweep USDC --data 42 --to hot --gas-from hot --node base=URL",
+            "renclave sweep USDC --data 42 --to hot --gas-from hot",
             "renclave sweep USDT --file list.txt --to hot --gas-from hot --node tron=URL",
         ])
 
@@ -78,8 +80,8 @@ struct SweepCommand: ToolCommand {
     @Option(help: ArgumentHelp("The chain, if there are nodes for several.", valueName: "name"))
     var chain: String?
 
-    @Flag(help: "Confirm the journal for each deposit wallet, as renclave payments confirm does.")
-    var confirm = false
+    /// Scripts still pass it, although a deposit address needs no confirmation.
+    @Flag(help: .hidden) var confirm = false
 
     @Option(help: ArgumentHelp("How long to wait for blocks and the node.", valueName: "seconds"))
     var timeout: UInt32 = 3600
@@ -99,31 +101,72 @@ struct SweepCommand: ToolCommand {
         for each in data { try WalletOptions.validate(type: type, data: each) }
     }
 
+    /// Whether an option is given that only a signer inside the command could obey.
+    private var isForOwnSigner: Bool {
+        let texts = [journal.state, journal.maxFee, access.caller.caller]
+        return node.namesNode || node.describesNode || journal.confirmations != nil || texts.contains { $0 != nil }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         let patience = session.patience(.deadline(.now + .seconds(timeout)))
-        var options = try options(waiting: patience.waiting, in: session)
-        let chain = options.chains[0].chain
-        let terms = [symbol, type] + (chain.map { [$0.word, $0.id, $0.description] } ?? [])
+        let service = isForOwnSigner && gasFrom == nil ? nil : try running.client(patience: patience, in: session)
+        var options = SignerOptions(wallets: [], clock: SystemClock())
+        try node.apply(to: &options, waiting: patience.waiting, in: session)
+        let named = chain.flatMap { ChainName($0) } ?? (options.chains.count == 1 ? options.chains[0].chain : nil)
+        let terms = [symbol, type] + (named.map { [$0.word, $0.id, $0.description] } ?? [])
         let list = try file.map { try table.deposits(in: $0, terms: terms, in: session) }
         let given = try deposits(and: list)
-        var confirmation = DepositList.Confirmation.noRow
-        let (deposits, rules) = (given.map(\.data), try await access.rulesInForce(in: session))
-        let logger = try SignerAccessOptions.logger(in: session)
-        var results = try await access.withClient(in: session) { client in
-            let order = try await order(
-                under: rules, of: deposits, client: client, options: &options, patience: patience, in: session)
-            if let list, list.hasAddresses {
-                confirmation = try await confirm(list, on: chain?.network ?? .ethereum, client, in: session)
-            }
-            var run = SweepRun(order, options: options, client: client, logger: logger, patience: patience)
-            var progress = WalletProgress()
-            return try await run.sweep(deposits) {
-                progress.show($0, of: deposits.count, on: session.output)
-            } report: { some in
-                let shown = some.filter { $0.state != .empty && $0.remainder == nil }
-                if !format.json, !shown.isEmpty { try session.output.lines(shown.map(line)) }
-            }
+        var order = SweepOrder {
+            $0.symbol = symbol
+            $0.deposits = given.map(\.data)
+            $0.seedType = type
+            $0.to = to
+            $0.gasFrom = gasFrom
+            $0.minimum = min
+            $0.chain = chain ?? named?.word
+            $0.timeout = Int64(timeout)
         }
+        do {
+            if let service, !isForOwnSigner {
+                // The environment can name a node and a key for a sweep that the running signer can't do.
+                let hasNode = !options.chains.isEmpty
+                if hasNode, access.caller.isNamed(in: session) { order.caller = access.caller.name(in: session) }
+                do {
+                    return try await sweep(order, of: given, list, through: service, in: session)
+                } catch let refusal as SignerRefusal {
+                    guard hasNode, ["caller", "chain"].contains(refusal.fields.field ?? "") else { throw refusal }
+                }
+            }
+            if gasFrom != nil { options.sending.topUpSigner = service }
+            try await complete(&options, for: order, in: session)
+            let logger = try SignerAccessOptions.logger(in: session)
+            return try await access.withClient(in: session) { client in
+                try await Signer.withRunning(options, client: client, logger: logger, patience: patience) { signer in
+                    try await sweep(order, of: given, list, through: signer, namesOthers: service == nil, in: session)
+                }
+            }
+        } catch let refusal as SignerRefusal {
+            guard ["min", "chain", "deposits"].contains(refusal.fields.field ?? "") else {
+                throw refusal.failure(at: .now)
+            }
+            throw CommandFailure.misuse(refusal.sentence, hint: refusal.fields.hint)
+        }
+    }
+
+    /// - Parameter namesOthers: whether to list the journal's other waiting payments, because no signer is running.
+    private func sweep(
+        _ order: SweepOrder, of given: [Deposit], _ list: DepositList?, through signer: SignerClient,
+        namesOthers: Bool = false, in session: CommandSession
+    ) async throws -> CommandStatus {
+        var confirmation = DepositList.Confirmation.noRow
+        if let list, list.hasAddresses { confirmation = try await compare(list, order, signer, in: session) }
+        signer.carryOn(with: [])
+        var results = try await signer.results(of: order, remarkingOn: session.output) { some in
+            let shown = some.filter { $0.state != .empty && $0.left == nil }
+            if !format.json, !shown.isEmpty { try session.output.lines(shown.map(line)) }
+        }
+        let steps = Set(results.flatMap { [$0.topUp?.id, $0.move?.id] })
+        if namesOthers { try await signer.nameWaitingPayments(on: session.output) { !steps.contains($0.id) } }
         let misreadings = exact ? [] : Deposit.failMisread(given, in: &results)
         try report(results, on: session.output)
         if case .someRows(let row) = confirmation {
@@ -149,80 +192,39 @@ struct SweepCommand: ToolCommand {
     }
 
     /// Compares the file's addresses with the enclave's, before anything is swept.
-    private func confirm(
-        _ list: DepositList, on network: Network, _ client: WalletClient, in session: CommandSession
+    private func compare(
+        _ list: DepositList, _ order: SweepOrder, _ signer: SignerClient, in session: CommandSession
     ) async throws -> DepositList.Confirmation {
-        var addresses: [[UInt8]: [String]] = [:]
-        var progress = WalletProgress()
-        for (count, deposit) in list.deposits.enumerated() where addresses[Array(deposit.data.utf8)] == nil {
-            let wallet = WalletSource(seedType: type, seedData: deposit.data, strength: nil)
-            addresses[Array(deposit.data.utf8)] = [try await client.firstAddress(of: wallet, on: network)]
-            progress.show(count + 1, of: list.deposits.count, on: session.output)
-        }
+        var query = order
+        query.onlyAddresses = true
+        let results = try await signer.results(of: query, remarkingOn: session.output) { _ in }
+        let addresses = Dictionary(results.map { (Array($0.data.utf8), [$0.address]) }) { first, _ in first }
         return try list.confirmation { addresses[Array($0.utf8)] ?? [] }
     }
 
-    /// A mistyped type names other wallets, which are all empty.
-    private func requireRuleForType(among rules: SigningRules, on network: Network) throws(CommandFailure) {
-        let paying = rules.rules.filter { $0.kind.network == network && $0.kind.allowsTransactions }.map(\.wallets)
-        let types = Set(paying.flatMap(\.seedTypes))
-        let typesOfNamed = paying.flatMap(\.origins).map { Array($0.type.utf8) }
-        guard !types.union(typesOfNamed).contains(Array(type.utf8)) else { return }
-        let others = types.map { "--type \(String(decoding: $0, as: UTF8.self).shellWord)" }.sorted()
-        throw .failed(
-            "No rule lets wallets of type \(type.quoted) send on this chain. Nothing was swept.",
-            hint: others.isEmpty
-                ? "Members can add one. See: renclave rules add deposits --help"
-                : "The rules cover \(others.joined(separator: " and "))")
-    }
+    // MARK: The signer
 
-    private func options(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> SignerOptions {
-        var options = SignerOptions(wallets: [], clock: SystemClock())
+    /// For a signer inside the command. Its wallets are the named ones that pay: that of the top-ups, unless a running
+    /// signer sends for it, and any among the deposits.
+    private func complete(
+        _ options: inout SignerOptions, for order: SweepOrder, in session: CommandSession
+    ) async throws {
         options.caller = access.caller.name(in: session)
-        try node.apply(to: &options, waiting: waiting, in: session)
         if let chain { options.chains.removeAll { $0.chain == nil || $0.chain != ChainName(chain) } }
         guard options.chains.count == 1 else {
-            throw .misuse(
-                "A sweep requires a node for exactly one chain.",
-                hint: "Add --node CHAIN=URL. If there are nodes for several chains, choose one with --chain.")
+            throw CommandFailure.misuse(
+                "A sweep requires a running signer, or a node for exactly one chain.",
+                hint: "Set \(SignerURLOptions.variable), and omit all node, caller, journal and fee options. Or add "
+                    + "--node CHAIN=URL. If there are nodes for several chains, choose one with --chain.")
         }
         try journal.apply(to: &options, through: access, in: session)
-        return options
-    }
-
-    private func order(
-        under rules: SigningRules, of deposits: [String], client: WalletClient, options: inout SignerOptions,
-        patience: NodePatience, in session: CommandSession
-    ) async throws -> SweepOrder {
-        let network = options.chains[0].chain?.network ?? .ethereum
-        try requireRuleForType(among: rules, on: network)
-        func wallet(_ name: String) throws(CommandFailure) -> WalletSource {
-            guard let wallet = rules.wallet(named: name), wallet.hasKeys(for: network) else {
-                throw .failed(
-                    "The rules have no wallet named \(name.quoted) on \(network.name).",
-                    hint: "To list the wallets, run: renclave wallet list")
-            }
-            if let origin = wallet.origin, origin.type == type,
-                deposits.contains(where: { $0.utf8.elementsEqual(origin.data.utf8) })
-            {
-                throw .misuse(
-                    """
-                    The wallet \(name.quoted) is one of the deposit wallets to sweep. Remove \(origin.data.quoted) \
-                    from the deposits.
-                    """)
-            }
-            return wallet
+        let rules = try await access.rulesInForce(in: session)
+        var wallets = rules.namedWallets(among: order.deposits.map { WalletSource(seedType: type, seedData: $0) })
+        if options.sending.topUpSigner == nil, let gasFrom, let gas = rules.wallet(named: gasFrom) {
+            wallets.insert(gas, at: 0)
         }
-        let destination = try await client.firstAddress(of: wallet(to), on: network)
-        var order = SweepOrder(
-            symbol: symbol, seedType: type, destination: (to, try wallet(to), destination), rules: rules)
-        order.minimum = min
-        order.confirmsJournal = confirm
-        guard let gasFrom else { return order }
-        order.gasSource = try (gasFrom, wallet(gasFrom), await client.firstAddress(of: wallet(gasFrom), on: network))
-        order.gasSigner = try running.client(patience: patience, in: session)
-        if order.gasSigner == nil { options.wallets = [try wallet(gasFrom)] }
-        return order
+        let network = options.chains[0].chain?.network ?? .ethereum
+        options.wallets = wallets.filter { $0.hasKeys(for: network) }
     }
 
     // MARK: The result
@@ -253,10 +255,15 @@ struct SweepCommand: ToolCommand {
 
     /// One line for each cause, however many deposits it has left.
     private func remainders(in results: [SweepResult]) -> [String] {
-        let left = results.compactMap { result in result.remainder.map { (data: result.data, remainder: $0) } }
-        return Dictionary(grouping: left, by: \.remainder.explanation).sorted { $0.key < $1.key }.map { cause, group in
-            let total = group.reduce(WholeUnits.zero) { $0 + $1.remainder.amount }
-            let largest = group.sorted { $0.remainder.amount > $1.remainder.amount }.prefix(3).map(\.data.shown)
+        let left = results.compactMap { result -> (data: String, amount: WholeUnits, cause: String)? in
+            guard let number = result.left?.split(separator: " ").first, let amount = WholeUnits(String(number)) else {
+                return nil
+            }
+            return (result.data, amount, result.explanation ?? "")
+        }
+        return Dictionary(grouping: left, by: \.cause).sorted { $0.key < $1.key }.map { cause, group in
+            let total = group.reduce(WholeUnits.zero) { $0 + $1.amount }
+            let largest = group.sorted { $0.amount > $1.amount }.prefix(3).map(\.data.shown)
             let others =
                 group.count > largest.count ? " and \(String(group.count - largest.count).withThousands) more" : ""
             return "Left \("\(total) \(symbol)".asMoney) in \(largest.joined(separator: ", "))\(others). \(cause)"
@@ -271,8 +278,7 @@ struct SweepCommand: ToolCommand {
                     "seed_data": .string(result.data), "address": .string(result.address),
                     "state": .string(result.state.rawValue), "top_up": result.topUp?.json, "payment": result.move?.json,
                     "error": result.problem.map(JSONValue.string),
-                    "left": result.remainder.map { .string("\($0.amount) \(symbol)") },
-                    "reason": result.remainder.map { .string($0.reason) },
+                    "left": result.left.map(JSONValue.string), "reason": result.reason.map(JSONValue.string),
                 ])
             }
             try output.json(JSONValue.fields(["sweeps": .array(list)]).line)
@@ -281,7 +287,7 @@ struct SweepCommand: ToolCommand {
                 "\(count(.swept)) swept, \(count(.sweptBefore)) already swept, \(count(.empty)) with nothing "
                     + "to sweep, \(count(.pending, .failed)) not swept."
             ])
-        } else if results[0].state == .empty, results[0].remainder == nil {
+        } else if results[0].state == .empty, results[0].left == nil {
             try output.lines([line(for: results[0])])
         }
         if !format.json { for line in remainders(in: results) { try output.lines([line]) } }

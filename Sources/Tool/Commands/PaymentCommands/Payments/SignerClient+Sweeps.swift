@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CommandKit
+import Session
+import SignerAPI
+import SignerClient
+
+extension SignerClient {
+    /// Starts a sweep's job, and follows it to its end.
+    ///
+    /// - Parameter report: gets each result once, as soon as the signer has it.
+    /// - Returns: one result for each of the order's deposits, in their order.
+    func results(
+        of order: SweepOrder, remarkingOn output: CommandOutput, report: ([SweepResult]) throws -> Void
+    ) async throws -> [SweepResult] {
+        var job = try await sweep(order)
+        let id = job.id
+        var results: [[UInt8]: SweepResult] = [:]
+        var count = 0
+        var wallets = WalletProgress()
+        var notice: String?
+        var pause = Duration.milliseconds(10)
+        while true {
+            try report(job.sweeps)
+            count += job.sweeps.count
+            for result in job.sweeps { results[Array(result.data.utf8)] = result }
+            if job.isDone { break }
+            if let new = job.notice, new != notice { output.remark(new) }
+            notice = job.notice
+            if (1..<max(order.deposits.count, 1)).contains(Int(job.readCount)) {
+                wallets.show(Int(job.readCount), of: order.deposits.count, on: output)
+            }
+            if job.sweeps.isEmpty { try await Task.sleep(for: pause) }
+            pause = min(pause * 9 / 8, .seconds(1))
+            job = try await progress(ofSweep: id, after: count)
+        }
+        if let error = job.error { throw error }
+        return try order.deposits.map { data in
+            guard let result = results[Array(data.utf8)] else {
+                throw CommandFailure.failed("The signer didn't report every deposit. Run the command again.")
+            }
+            return result
+        }
+    }
+}
