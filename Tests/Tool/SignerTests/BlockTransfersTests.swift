@@ -26,7 +26,7 @@ struct BlockTransfersTests {
             Self.transaction("03", input: "0x"), Self.transaction("04", to: nil),
             Self.transaction("05", input: Self.call + "00"), Self.transaction("06", from: Self.hex("A1", count: 20)),
             // Some chains list system transactions in forms of their own.
-            #"{"type":"0x7e"}"#, #"{"from":"0x0"}"#,
+            #"{"type":"0x7e"}"#, #"{"from":null}"#,
         ])
         #expect(Set(found.keys) == [TransactionID(repeating: 2, count: 32), TransactionID(repeating: 6, count: 32)])
         for transfer in found.values {
@@ -37,10 +37,10 @@ struct BlockTransfersTests {
     }
 
     @Test(
-        "a block is refused if it has only hashes, or an unreadable transaction of the wallet",
+        "a block is refused if it has only hashes, an unreadable sender, or an unreadable transaction of the wallet",
         arguments: [
             "\"\(hex("01", count: 32))\"", transaction("01", input: "0xa"), transaction("01", to: "0xd4"),
-            transaction("0101"),
+            transaction("0101"), transaction("01", from: "0xa1"),
         ])
     func refused(transaction: String) {
         #expect(throws: RequestError.self) { try transfers(among: [transaction]) }

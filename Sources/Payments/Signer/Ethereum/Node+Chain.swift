@@ -182,7 +182,7 @@ extension Node: EVMNode {
         var transfers: [TransactionID: TokenTransfer] = [:]
         for transaction in try block.members(["transactions"]).required("transactions").elements(atMost: mostLogs) {
             let fields = try transaction.members(["from", "to", "input", "hash"])
-            guard (try? fields["from"]?.hex(count: 20)) == sender.bytes,
+            guard try fields["from"]?.hex(count: 20) == sender.bytes,
                 let token = try fields["to"]?.hex(count: 20),
                 let transfer = try TokenTransfer(calling: EthereumAddress(token), with: fields.required("input").hex())
             else { continue }
