@@ -15,8 +15,16 @@ package enum SignRequest {
         and was never mined.
         """)
 
+    private static let paymentID = Field(
+        WalletCalls.request.paymentID.name, WalletCalls.request.paymentID.form,
+        """
+        The caller's ID for the payment, shown to approvers and in the audit log. The signer refuses a second \
+        transaction for it that could be mined beside the first.
+        """)
+
     /// Those of one request.
-    package static let fields = Fields(WalletCalls.sign.request.all + [replacesExpired])
+    package static let fields = Fields(
+        WalletCalls.sign.request.all.map { $0.name == paymentID.name ? paymentID : $0 } + [replacesExpired])
 
     static let fieldsOfBatch = Fields(
         [SignBatch.requests.reading(List(Object(fields), Limits.batchRequests))] + WalletCalls.sourceFields.all)
