@@ -54,7 +54,7 @@ actor EventWebhook {
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
     /// The position is stored after so many events. A crash repeats them.
     private static let pageSize: Int64 = 32
-    /// Once the retries of an own event are this far apart, they stay so, and each also tries a later event.
+    /// The longest pause between retries of a sweep's event. From then on, each retry also tries a later event.
     private static let pauseBeforeOvertaking = Duration.seconds(2)
 
     private let target: WebhookTarget
