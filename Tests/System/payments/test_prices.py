@@ -63,9 +63,11 @@ def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, paye
     set_base_fee(payer, 100)
     explains(payer, "large", "what approvers have signed")
     assert "what approvers have signed" in " ".join(payer.tool("show large").stdout.split())
-    set_base_fee(payer, 8)
-    mined(payer, "large")
-    assert payer.node.mined()[0].cap == 12 * GWEI and office.waiting() == []
+    payer.order("small", "0.1 ETH")
+    explains(payer, "small", 'waiting behind payment "large"')
+    set_base_fee(payer, 80)
+    mined(payer, "large", "small")
+    assert payer.node.mined()[0].cap == 96 * GWEI and office.waiting() == []
 
 
 def test_a_token_is_paid_under_amsterdam_although_its_recipient_empties_itself(payer):

@@ -77,6 +77,8 @@ package struct EVMQuote: Sendable {
     package var gasEstimate: Gas.Estimate?
     /// The `max_fee` of the rule for the transaction; nil if it has none, or it's far away.
     package var feeLimitOfRule: Amount?
+    /// The same for the rule under which people would approve it.
+    package var feeLimitOfApprovals: Amount?
     /// What a deposit wallet can spend on gas; nil if the prices don't depend on the balance.
     package var coinsForGas: Amount?
 }

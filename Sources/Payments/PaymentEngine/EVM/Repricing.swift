@@ -37,6 +37,12 @@ package struct FeeBounds: Sendable {
             .first { $0.covers(market.currentPrices(forType: transaction.type)) }
         return transaction.with(fitting ?? Prices(transaction))
     }
+
+    /// Whether a replacement can outbid the transaction.
+    func leavesRoom(above transaction: EthereumTransaction) -> Bool {
+        guard let limit = highestFee(of: transaction) else { return true }
+        return transaction.highestFee <= limit.outbiddable(by: transaction.gas)
+    }
 }
 
 extension Amount {
@@ -93,8 +99,8 @@ extension EthereumTransaction {
 }
 
 extension EVMFamily {
-    /// Approvers see this multiple of the first fee as its limit, unless `--max-fee` sets one.
-    static let feeMultiple: UInt64 = 4
+    /// Where raises stop if nothing else limits them, as a multiple of the first fee.
+    private static let raiseMultiple: UInt64 = 4
 
     /// - Returns: nil if its price is high enough.
     /// - Throws: both prices, if it isn't, and the signer may not raise it.
@@ -112,24 +118,35 @@ extension EVMFamily {
             guard newest.isBelow(market) else { return nil }
             throw .lowPrice(figures)
         }
-        let signed = payment.maxFee.flatMap(FeeCap.init)?.wei
-        let isSigned = payment.review.requiresApprovals
-        let usesMultiple = settings.maxFee == nil && quote.feeLimitOfRule == nil
-        let own = [settings.maxFee?.wei, isSigned || usesMultiple ? signed ?? newest.highestFee : nil]
-        let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: own.compactMap(\.self).min())
+        let (bounds, limit) = raiseBounds(of: payment, above: newest, quote)
         switch Repricing(after: sent, isRefused: isRefused, quote: quote, within: bounds) {
         case .keep: return nil
         case .replace(let next): return Draft(slot: nonce, transaction: EVMTransaction(next), isCancellation: false)
         case .blocked:
-            let limit =
-                isSigned
-                ? "what approvers have signed, or the rule's max_fee"
-                : usesMultiple
-                    ? "four times its first fee. To allow more, set --max-fee" : "--max-fee or the rule's max_fee"
             let isShort = quote.coins(forFeeOf: newest).map { $0 < bounds.highestFee(of: newest) ?? $0 } ?? false
             let cause = isShort ? "the balance of \(address)" : limit
             throw .lowPrice("\(figures) A higher price would exceed \(cause).")
         }
+    }
+
+    /// - Returns: also their name, for the end of a sentence.
+    private func raiseBounds(
+        of payment: Payment<Self>, above newest: EthereumTransaction, _ quote: EVMQuote
+    ) -> (FeeBounds, String) {
+        if payment.review.requiresApprovals {
+            let signed = payment.maxFee.flatMap(FeeCap.init)?.wei ?? newest.highestFee
+            let bounds = FeeBounds(
+                ofRule: quote.feeLimit(permitting: newest, withApprovals: true),
+                own: min(signed, settings.maxFee?.wei ?? signed))
+            return (bounds, "what approvers have signed, or the rule's max_fee")
+        }
+        guard settings.maxFee == nil, quote.feeLimitOfRule == nil else {
+            let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: settings.maxFee?.wei)
+            return (bounds, "--max-fee or the rule's max_fee")
+        }
+        let first = payment.attempts.first { $0.isSent && $0.status.isWatched }?.transaction?.unsigned ?? newest
+        let bounds = FeeBounds(ofRule: nil, own: first.highestFee.times(Self.raiseMultiple))
+        return (bounds, "four times its first fee. To allow more, set --max-fee")
     }
 }
 

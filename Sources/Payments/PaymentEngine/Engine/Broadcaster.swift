@@ -21,6 +21,8 @@ struct Broadcaster: Sendable {
         var sentences: [String] = []
         /// Whether it will not pass by itself.
         var needsAttention = false
+        /// Whether its price is too low, and stays so.
+        var isUnderpriced = false
         var nodeCause: NodeRejection?
     }
 
@@ -51,6 +53,8 @@ struct Broadcaster: Sendable {
     private var fullSlots: Set<Slot> = []
     private var freezeCheckedAt: Moment?
     var isCheckingFreeze = false
+    /// Whether queued payments may name one that holds them up.
+    var hasNamedBlocker = false
 
     var isIdle: Bool { current == nil && queue.isEmpty && !isCheckingFreeze }
 
@@ -95,7 +99,10 @@ struct Broadcaster: Sendable {
             trouble.nodeCause = error.nodeRejection
             trouble.needsAttention = true
         }
-        if let lowPrice = entry?.lowPrice { trouble.sentences.append(lowPrice) }
+        if let lowPrice = entry?.lowPrice {
+            trouble.sentences.append(lowPrice)
+            trouble.isUnderpriced = true
+        }
         if let feeLimit = entry?.feeLimit {
             trouble.sentences.append(feeLimit)
             trouble.needsAttention = true

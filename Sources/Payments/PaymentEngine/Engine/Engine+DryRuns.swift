@@ -78,6 +78,7 @@ extension Engine {
         }
         switch try outcome(of: result, for: job.key) {
         case .outdated: job.proceedToDryRun(of: draft)
+        case .cleared(.toSignature) where draft.lacksRoomToRise: throw .noRoomToRise
         case .cleared(let route): job.clear(draft, route)
         case .stillInInbox(let entry):
             guard variant.acceptsInboxEntryAsResult(for: draft), let key = job.key else {
@@ -112,7 +113,7 @@ extension Engine {
             if error.setback == .outage || error.circumstance == .outdatedGateway { throw error }
             signing.draft.maxFee = nil
         }
-        guard let payment = book[signing.key] else { throw .tooLate }
+        guard let payment = book[signing.key], !payment.isStopped else { throw .tooLate }
         try requestSignature(signing, of: payment)
     }
 
@@ -120,9 +121,8 @@ extension Engine {
     private mutating func newPriceChecked(
         _ result: Result<DryRun, SignerError>, _ signing: Job<Family>.Signing
     ) throws(SignerError) {
-        guard let payment = book[signing.key], payment.permittedSlots == .only(signing.draft.slot) else {
-            throw .tooLate
-        }
+        guard let payment = book[signing.key], !payment.isStopped, payment.permittedSlots == .only(signing.draft.slot)
+        else { throw .tooLate }
         let cause: String
         switch result.map(\.verdict) {
         case .success(.wouldSign): return try requestSignature(signing, of: payment)
@@ -209,12 +209,19 @@ extension Engine {
         try review(result, (try? result.get())?.rejections ?? Rejections(), of: signing)
         switch result.map(verdict(in:)) {
         case .success(.refused(let error)), .failure(let error): throw error
+        case .success(.wouldSign) where signing.draft.lacksRoomToRise: throw .noRoomToRise
         case .success(.wouldSign), .success(.needsApprovals): job.clear(signing.draft, .toSignature)
         }
     }
 }
 
 extension SignerError {
+    fileprivate static let noRoomToRise = SignerError(
+        .feeTooHigh,
+        "The fee is too close to its limit to be raised later, so this payment could hold up others. It continues "
+            + "once fees drop."
+    ).marked(as: .passingCondition)
+
     fileprivate var isOutageOfGateway: Bool {
         setback == .outage && !isOf(.nodeUnavailable) || reason == Reason.noGrant.rawValue
     }

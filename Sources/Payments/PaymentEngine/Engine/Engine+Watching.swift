@@ -56,9 +56,9 @@ extension Engine {
             reply(result.failure.map { .failure($0) } ?? .success(.surveyed(isUpToDate: isUpToDate)), to: call)
         }
         let unmined = book.unmined.sorted()
-        for slot in unmined { describeDelay(in: slot) }
+        describeDelays(in: unmined)
         guard result.failure == nil, isStarted, standing.obstacle == nil else { return }
-        let sendable = unmined.filter(family.mayBroadcast)
+        let sendable = unmined.filter { family.mayBroadcast(in: $0) && !isStopped(in: $0) }
         if broadcaster.isIdle {
             rebroadcast(broadcaster.due(among: sendable, hasNewBlock: hasNewBlock, at: now), onlyIfDropped: false)
         }
@@ -66,6 +66,12 @@ extension Engine {
         let priced =
             settings.bumps ? sendable : sendable.filter { needsPriceCheck(in: $0, isNext: $0 == unmined.first) }
         schedule.bump(broadcaster.dueForBump(among: raisable(among: priced), head: head, at: now, settings))
+    }
+
+    /// Whether the newest transaction in the slot would pay a payment that a person has stopped.
+    func isStopped(in slot: Slot) -> Bool {
+        guard let newest = book.occupants(of: slot).last(where: { $0.attempt.isSent }) else { return false }
+        return book[newest.key]?.isStopped == true && !newest.attempt.isCancellation
     }
 
     /// A client's own price is only compared, to tell why its transaction is stuck.
@@ -95,30 +101,6 @@ extension Engine {
         }
     }
 
-    /// Says in each payment of an unmined slot why it is not mined, and whether it is stuck.
-    mutating func describeDelay(in slot: Slot) {
-        guard book.unmined.contains(slot) else { return }
-        let trouble = broadcaster.trouble(in: slot)
-        for key in Set(book.occupants(of: slot).map { $0.key }).sorted() {
-            guard let payment = book[key], case .sending(let old) = payment.phase else { continue }
-            let isOverdue = now.hasReached(payment.since.adding(settings.stuckAfter))
-            // After a restart, the journal's last word stands until the node has replied again.
-            guard trouble != nil || isOverdue else { continue }
-            var sentences = trouble?.sentences ?? []
-            if isOverdue {
-                let causes = [watch.failure, family.obstacle(before: slot, in: book)].compactMap(\.self)
-                sentences =
-                    ["The transaction hasn't been mined after \(settings.stuckAfter.components.seconds) s."] + causes
-                    + sentences
-            }
-            var new = Sending(
-                isStuck: isOverdue || trouble?.needsAttention == true,
-                problem: sentences.isEmpty ? nil : sentences.joined(separator: " "), replacement: old.replacement)
-            new.nodeCause = trouble?.nodeCause
-            if new != old { book.update(key) { $0.phase = .sending(new) } }
-        }
-    }
-
     // MARK: Broadcasting again
 
     mutating func rebroadcast(_ slots: [Slot], onlyIfDropped: Bool) {
@@ -141,7 +123,7 @@ extension Engine {
         let unmined = book.unmined.sorted()
         let outstanding = unmined.compactMap { book.occupants(of: $0).last?.attempt.id }
         perform(.notify(isFrozen ? .frozen(outstanding: outstanding) : .unfrozen))
-        for slot in unmined { describeDelay(in: slot) }
+        describeDelays(in: unmined)
     }
 
     private mutating func rebroadcastNext() {
@@ -168,7 +150,9 @@ extension Engine {
     /// The newest transaction in the slot, or an earlier equal one if the node refuses a bump.
     private func occupant(for item: Broadcaster.Item) -> Book<Family>.Occupant? {
         let sent = book.occupants(of: item.slot).filter(\.attempt.isSent)
-        guard let newest = sent.last, case .sending = book[newest.key]?.phase else { return nil }
+        guard let newest = sent.last, case .sending = book[newest.key]?.phase, !isStopped(in: item.slot) else {
+            return nil
+        }
         let equal = sent.filter { $0.key == newest.key && $0.attempt.isCancellation == newest.attempt.isCancellation }
         return equal.dropLast(item.fallbacks).last
     }

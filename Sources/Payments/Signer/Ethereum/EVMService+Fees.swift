@@ -13,23 +13,28 @@ import TextFormats
 // What a transfer would cost, before it has a payment.
 
 extension EVMService {
-    /// The `max_fee` of the rule that would decide; nil if there is none, or a first price is below every rule's.
+    /// The `max_fee` of the rule that would decide, and of the one under which people would approve. Each is nil if
+    /// there is none, or a first price is far below every rule's.
     ///
-    /// It only chooses a price. The enclave still checks the fee.
-    func feeLimit(
+    /// They only choose a price. The enclave still checks the fee.
+    func feeLimits(
         for transaction: EthereumTransaction, from payer: Payer, _ fitting: EVMQuoteRequest.Fitting
-    ) async throws -> Amount? {
-        guard context.client.trust != nil else { return nil }
+    ) async throws -> (ofRule: Amount?, ofApprovals: Amount?) {
+        guard context.client.trust != nil else { return (nil, nil) }
         let (rules, chain) = (try await context.rules.recentOrLast(), ChainID.number(transaction.chainID))
         let limits = rules.rules.lazy.compactMap { $0.fee.limit.ceiling(on: chain) }.filter { $0 != .zero }
-        guard let lowest = limits.min(), fitting == .replacement || transaction.highestFee.times(2) > lowest else {
-            return nil
-        }
+        let reach = transaction.highestFee.times(EVMFamily.approvedMultiple)
+        guard let lowest = limits.min(), fitting == .replacement || reach > lowest else { return (nil, nil) }
         let free = transaction.with(Prices(most: .zero, tip: .zero))
         let use = try await payer.use(signing: .data(free.encoded()), walletID: context.client.walletID(of: payer))
-        // A sweep's rule needs its destination wallet, which the transaction doesn't show.
-        let rule = rules.match(use, by: context.caller)?.rule ?? rules.nearest(to: use, by: context.caller)?.rule
-        return rule?.fee.limit.ceiling(on: chain)
+        guard let first = rules.match(use, by: context.caller) else {
+            // A sweep's rule needs its destination wallet, which the transaction doesn't show.
+            let limit = rules.nearest(to: use, by: context.caller)?.rule.fee.limit.ceiling(on: chain)
+            return (limit, limit)
+        }
+        let approving = rules.fallbacks(from: first, use, by: context.caller, requiringApprovals: true)
+            .first { _ in true }
+        return (first.rule.fee.limit.ceiling(on: chain), approving?.rule.fee.limit.ceiling(on: chain))
     }
 
     /// Another row may pay an address that the chain doesn't have yet.
@@ -37,7 +42,7 @@ extension EVMService {
         let (market, estimate) = try await terms(for: transfer, from: EthereumAddress(payer.address.bytes))
         var sample = transfer.transaction(
             nonce: 0, estimate: estimate ?? Gas.Estimate(Gas.ofPlainTransfer), market: market)
-        let bounds = FeeBounds(ofRule: try await feeLimit(for: sample, from: payer, .first), own: maxFee?.wei)
+        let bounds = FeeBounds(ofRule: try await feeLimits(for: sample, from: payer, .first).ofRule, own: maxFee?.wei)
         sample = bounds.fitting(sample, in: market)
         let mostGas = estimate.map {
             Gas.Estimate(max($0.own, $0.toNewAccount ?? .zero), toNewAccount: $0.toNewAccount)

@@ -50,17 +50,96 @@ struct RepricingTests {
         #expect(signer.mined.map(\.price) == [201 * gwei] && signer.gateway.signed.count == 2)
     }
 
-    @Test("a cancellation whose signature never arrived doesn't end the raises")
-    func unsignedCancellation() async throws {
+    @Test("a payment waits unsigned while the rule leaves no room to raise its price")
+    func noRoomUnderRule() async throws {
         let signer = try await signerWithRuleLimit()
-        #expect(try await signer.order("invoice").state == .sent)
-        signer.gateway.lie = .notPermitted
-        let refusal = try await #require(throws: SignerError.self) { try await signer.cancel("invoice") }
-        #expect(refusal.reason == "not_permitted")
-        signer.gateway.lie = nil
-        signer.setBaseFee(100 * gwei)
+        signer.setBaseFee(2100 * gwei)
+        #expect(try await signer.order("invoice").explains("too close to its limit"))
+        #expect(signer.gateway.requests.isEmpty)
+        signer.setBaseFee(1500 * gwei)
         try await mine("invoice", by: signer)
-        #expect(signer.paid == [1])
+    }
+
+    /// Approvers decide on "large", whose first price is 3 gwei, once the base fee has risen.
+    private func signerWithApproval(atBaseFee fee: UInt64) async throws -> (EVMSigner, SimulatedPeople) {
+        let signer = try await EVMSigner()
+        signer.chain.feeLimit = Amount(50_000_000 * gwei)
+        let people = signer.gateway.addPeople(hasBudget: false)
+        #expect(try await signer.order("large").inboxRequest != nil)
+        signer.setBaseFee(fee)
+        people.decide("large", rejects: false)
+        people.hasBudget = true
+        return (signer, people)
+    }
+
+    @Test("a payment that is approved after fees have risen eightfold can still be raised")
+    func approvedAfterRise() async throws {
+        let (signer, people) = try await signerWithApproval(atBaseFee: 8 * gwei)
+        try await signer.wait(until: "large", is: .sent)
+        signer.setBaseFee(40 * gwei)
+        try await signer.order("small", of: 2)
+        try await mine("small", by: signer)
+        #expect(signer.paid == [1, 2] && people.log.count == 1)
+    }
+
+    @Test("an approved payment without room to rise takes no nonce, and continues by itself")
+    func approvedWithoutRoom() async throws {
+        let (signer, people) = try await signerWithApproval(atBaseFee: 60 * gwei)
+        try await signer.wait { try signer.payment("large").explains("too close to its limit") }
+        try await signer.order("small", of: 2)
+        try await mine("small", by: signer)
+        try await signer.restart()
+        signer.setBaseFee(10 * gwei)
+        try await mine("large", by: signer)
+        #expect(signer.paid == [2, 1] && people.log.count == 1)
+    }
+
+    @Test("approvers see no higher limit than their rule's, unless only a later rule can permit the fee")
+    func limitForApprovers() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("invoice")
+        let (transaction, family) = (try signer.lastRequested(), try #require(signer.engine?.family))
+        let fee = transaction.highestFee
+        var quote = EVMQuote(reading: try #require(family.newestReading))
+        for (rule, multiple): (UInt64, UInt64) in [(1000, 32), (5, 5), (0, 32)] {
+            quote.feeLimitOfApprovals = fee.times(rule)
+            #expect(family.feeLimitForApprovers(of: transaction, quote) == fee.times(multiple))
+        }
+    }
+
+    @Test("sent and queued payments name the one that holds them up")
+    func namesBlocker() async throws {
+        let signer = try await signerWithRuleLimit()
+        signer.settings.mostUnmined = 2
+        try await signer.restart()
+        for (id, amount): (String, UInt64) in [("first", 1), ("second", 2), ("third", 3)] {
+            try await signer.order(id, of: amount)
+        }
+        #expect(try signer.payment("second").explanation == nil)
+        signer.setBaseFee(3000 * gwei)
+        for id in ["second", "third"] {
+            try await signer.wait { try signer.payment(id).explains(#"behind payment "first" (nonce 0)"#) }
+        }
+        #expect(try !signer.payment("first").explains("behind"))
+        signer.setBaseFee(gwei)
+        try await mine("third", by: signer)
+    }
+
+    @Test("a stopped payment is neither sent again nor raised, and the one behind it names it")
+    func stoppedPayment() async throws {
+        let signer = try await signerWithRuleLimit()
+        try await signer.order("invoice")
+        try await signer.order("next", of: 2)
+        signer.gateway.objections[0] = .notPermitted
+        _ = try? await signer.cancel("invoice")
+        signer.rpc.onSend = { id, accept in
+            #expect(signer.chain.signed[id]?.amount == 2)
+            return accept()
+        }
+        signer.setBaseFee(100 * gwei)
+        try await signer.wait(seconds: 200)
+        #expect(signer.gateway.signed.count { $0.amount == 1 } == 1)
+        #expect(try signer.payment("next").explains(#"behind payment "invoice" (nonce 0), which is being cancelled"#))
     }
 
     @Test("a client's own transaction keeps its price, and is told both figures")
