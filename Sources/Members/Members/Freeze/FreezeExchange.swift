@@ -33,11 +33,10 @@ package struct FreezeExchange: Sendable {
     /// - Parameter runs: fresh statuses to record too.
     @discardableResult
     package func learn(beside runs: [ProvenRun] = []) async throws(CommandFailure) -> FreezeKnowledge {
-        try memory.learn(
-            from: await kept(FreezeCalls.kept).compactMap { try? ProvenRun($0, by: manifest.quorumKey) } + runs)
+        try await memory.learn(from: keptRuns() + runs)
     }
 
-    /// All that the member and the fleet know, whether it is locked or not. A gateway that fails tells nothing.
+    /// All that the member and the fleet know, whether it is locked or not.
     package func survey() async throws(CommandFailure) -> (freezes: FreezeLog, lastActive: UInt64) {
         let proof = await FleetProof(at: address, under: manifest, in: session)
         let known = try await learn(beside: proof.runs)
@@ -62,7 +61,7 @@ package struct FreezeExchange: Sendable {
     package func synchronize() async throws -> [ProvenRun] {
         let quorumKey = manifest.quorumKey
         let runs = try await GatewayClient.withClient(of: address, in: session) { try await $0.runs(of: quorumKey) }
-        let evidence = try await learn(beside: runs).evidence
+        let evidence = try await memory.learn(from: keptRunsIfMember() + runs).evidence
         let missing = evidence.filter { text in
             runs.contains { $0.status.freezes.adding(unverified: text) != $0.status.freezes }
         }
@@ -93,7 +92,14 @@ package struct FreezeExchange: Sendable {
             return ((runs ?? []).map(\.status), true)
         }
         var proof = await FleetProof(at: address, under: manifest, in: session)
-        let known = try await learn(beside: proof.runs)
+        var stored: [ProvenRun] = []
+        do throws(CommandFailure) {
+            if !proof.runs.isEmpty || !proof.stored.isEmpty { stored = try await keptRunsIfMember() }
+        } catch {
+            // A gateway must not be able to keep a freeze out by failing this call.
+            session.reporter.remark("Warning: \(error.sentence)")
+        }
+        let known = try memory.learn(from: stored + proof.runs)
         guard proof.lacks(known.log) else { return (proof.runs.map(\.status), true) }
         // The statuses afterwards show whether these have worked.
         let (orders, statuses) = (
@@ -129,7 +135,7 @@ package struct FreezeExchange: Sendable {
     /// - Throws: if the fleet refuses them, or doesn't confirm the result.
     package func resume(with own: [SignedText], at runs: [RunStatus]) async throws -> Resuming {
         let open = runs.freezes.open
-        let (useful, signers) = await resumptions(of: open, under: runs.lastActive, beside: own)
+        let (useful, signers) = try await resumptions(of: open, under: runs.lastActive, beside: own)
         let counts = open.map { signers[$0]?.count ?? 0 }
         let threshold = manifest.manifestSet.threshold
         if counts.contains(where: { $0 >= threshold }) { try await deliver(useful) }
@@ -145,11 +151,12 @@ package struct FreezeExchange: Sendable {
     /// each freeze. Each one adds a member to a freeze, so one member's flood can't fill a call.
     package func resumptions(
         of open: [Freeze], under rules: RulesMark, beside own: [SignedText]
-    ) async -> (texts: [SignedText], signers: [Freeze: Set<String>]) {
+    ) async throws(CommandFailure) -> (texts: [SignedText], signers: [Freeze: Set<String>]) {
         var (texts, signers): ([SignedText], [Freeze: Set<String>]) = ([], [:])
         guard !open.isEmpty else { return (texts, signers) }
+        let stored = try await kept(FreezeCalls.keptResumptions, "the other members' signatures to resume")
         // The newest come first, because they name the most freezes.
-        for text in own + (await kept(FreezeCalls.keptResumptions)).reversed() {
+        for text in own + stored.reversed() {
             guard let resumption = try? Resumption(text, byMemberOf: manifest), resumption.counts(under: rules) else {
                 continue
             }
@@ -182,16 +189,28 @@ package struct FreezeExchange: Sendable {
         guard answer.status == 200 else { throw answer.refusal(from: address) }
     }
 
-    /// Unchecked. A gateway that fails keeps nothing.
-    private func kept(_ field: Field<Maybe<List<Object>>>) async -> [SignedText] {
-        do {
-            return try await GatewayClient.withClient(of: address, in: session) { client in
-                try await client.call(BudgetCalls.offered).read(BudgetCalls.offered, from: address) {
-                    body throws(RequestError) in try body[field]?.map(SignedText.init) ?? []
-                }
-            }
+    private func keptRuns() async throws(CommandFailure) -> [ProvenRun] {
+        try await kept(FreezeCalls.kept, "the stored freezes").compactMap { try? ProvenRun($0, by: manifest.quorumKey) }
+    }
+
+    /// For commands that approvers and monitors also run. Their roles may read only the fresh statuses.
+    private func keptRunsIfMember() async throws(CommandFailure) -> [ProvenRun] {
+        do throws(CommandFailure) {
+            return try await keptRuns()
         } catch {
+            guard error.cause == .gatewayRefusal(.wrongRole) else { throw error }
             return []
+        }
+    }
+
+    /// Unchecked.
+    private func kept(
+        _ field: Field<Maybe<List<Object>>>, _ subject: String
+    ) async throws(CommandFailure) -> [SignedText] {
+        try await GatewayClient.lookUp(subject, at: address, in: session) { client in
+            try await client.call(BudgetCalls.offered).read(BudgetCalls.offered, from: address) {
+                body throws(RequestError) in try body[field]?.map(SignedText.init) ?? []
+            }
         }
     }
 }

@@ -28,7 +28,9 @@ package struct OpenProposals: Sendable {
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
         guard try !all.isEmpty, let address else { return }
-        reported = (try? await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }) ?? []
+        reported = try await GatewayClient.lookUp("the proposals", at: address, in: session) {
+            try await $0.proposals()
+        }
         let loaded = reported.filter { $0.state == .loaded }.compactMap { proposal -> ApprovedRules? in
             guard let rules = try? proposal.rules(under: manifest) else { return nil }
             return ApprovedRules(rules, approvals: proposal.approvals.map(\.given)).checked(under: manifest)

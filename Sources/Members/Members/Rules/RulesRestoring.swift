@@ -25,9 +25,18 @@ package struct RulesRestoring: Sendable {
     }
 
     /// The newest rules that this member knows, or that enough members have approved and left with the gateway.
-    package func newest(under manifest: CheckedManifest) async throws(CommandFailure) -> SigningRules? {
-        let offered = try? await GatewayClient.withClient(of: address, in: session) { try await offers(of: $0) }
-        let complete = (offered ?? []).filter {
+    ///
+    /// - Parameter isOnline: false for a member who can't reach the gateway, and so has only their own record.
+    package func newest(
+        under manifest: CheckedManifest, isOnline: Bool = true
+    ) async throws(CommandFailure) -> SigningRules? {
+        var offered: [ApprovedRules] = []
+        if isOnline {
+            offered = try await GatewayClient.lookUp("the stored rules", at: address, in: session) {
+                try await offers(of: $0)
+            }
+        }
+        let complete = offered.filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.isComplete(under: manifest)
         }
         let (own, lowest) = try (own(under: manifest), memory(of: manifest).lowestAllowed())
