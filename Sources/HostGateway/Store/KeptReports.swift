@@ -84,6 +84,11 @@ struct KeptReport: Sendable {
         object.write(keys.next, nextDue.map { $0 - time })
     }
 
+    func list(named name: String) -> ReportedList? {
+        let fields = Fields(ReportCalls.ListKeys.keys)
+        return lists.compactMap { try? ReportedList(JSONBody(answer: $0, fields)) }.first { $0.name == name }
+    }
+
     fileprivate var bytesWithoutPayments: Int {
         (balances + writtenProblems + lists).reduce(Self.frameBytes + open.count) { $0 + $1.count + 1 }
     }

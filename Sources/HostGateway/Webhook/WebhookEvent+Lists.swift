@@ -52,6 +52,24 @@ extension WebhookEvent {
         }
     }
 
+    /// Any token can send a report, so the event has none of its words.
+    static func paid(_ list: ListName, as reported: ReportedList) -> WebhookEvent {
+        let identifier = InboxList.identifier(ofList: list.name, by: list.caller)
+        let (paid, all) = (reported.count(.paid), reported.parts.reduce(0) { $0 + $1.count })
+        var lines = [
+            "Paid: \(number(paid)) of \(number(all)) in the list \"\(list.name)\" from \(list.caller), as its signer "
+                + "reports (unverified)."
+        ]
+        if case let count = reported.count(.rejected), count > 0 { lines.append("Rejected: \(number(count))") }
+        if case let count = reported.count(.failed), count > 0 { lines.append("Failed: \(number(count))") }
+        return WebhookEvent(
+            "list.paid", about: .list(identifier), lines: lines,
+            data: [
+                "list_id": .string(identifier), "list": .string(list.name), "caller": .string(list.caller),
+                "count": .number(paid),
+            ])
+    }
+
     static func fullInbox(for caller: String) -> WebhookEvent {
         WebhookEvent(
             "inbox.full",
@@ -72,6 +90,7 @@ extension WebhookEvent {
             let totals = strangers.totals.map(\.words).joined(separator: "; ")
             lines.append("Recipients without a name in the rules: \(number(strangers.recipientCount)), for \(totals)")
         }
+        lines += highlights(in: list)
         let warned = list.entries.count { $0.warning != nil }
         if warned > 0 { lines.append("WARNING: \(requests(warned)) may already have been signed, or may pay twice.") }
         if !list.exceptions.isEmpty {
@@ -88,6 +107,30 @@ extension WebhookEvent {
             lines.append("The first one expires at \(Moment(milliseconds: expiry).text).")
         }
         return lines
+    }
+
+    private static func highlights(in list: InboxList) -> [String] {
+        let all = list.entries.flatMap { entry in entry.highlights.map { (entry: entry, highlight: $0) } }
+        return Highlight.Kind.allCases.flatMap { kind -> [String] in
+            let found = all.filter { $0.highlight.kind == kind }
+            guard !found.isEmpty else { return [] }
+            switch kind {
+            case .corrected, .doubt:
+                let lines = found.map { entry, highlight -> String in
+                    let terms = PlainPayment(entry.text).map { ", \($0.money.words) to \($0.recipient)" } ?? ""
+                    return "\(kind.label): \(entry.rowName)\(terms). \(highlight.words)"
+                }
+                return first(mostRows, of: lines)
+            case .newRecipient:
+                let payments = PaymentGroup(list.groups.flatMap(\.rows)).highlighted(kind).rows.map(\.payment)
+                let lines = payments.map { "\(kind.label) before: \($0.recipient), who gets \($0.money.words)" }
+                return first(mostRows, of: lines)
+            case .uncheckedRecipient, .askedAgain:
+                return Dictionary(grouping: found, by: \.highlight.words).sorted { $0.key < $1.key }.map {
+                    "\(kind.label): \(requests($0.value.count)). \($0.key)"
+                }
+            }
+        }
     }
 
     private static func first(_ count: Int, of lines: [String]) -> [String] {
@@ -124,7 +167,7 @@ extension [InboxEntry] {
     fileprivate var oneForEachPayment: [InboxEntry] {
         var seen: Set<InboxTable.Index> = []
         return reversed().filter { entry in
-            seen.insert(entry.callersPayment.map(InboxTable.Index.paymentID) ?? .payment(entry.payment)).inserted
+            seen.insert(entry.text.paymentID.map(InboxTable.Index.paymentID) ?? .payment(entry.payment)).inserted
         }.reversed()
     }
 }

@@ -80,8 +80,11 @@ extension WebhookEvent {
         let command = "To approve: renclave inbox approve \(Hex.encode(entry.identifier))"
         let head: [String?]
         let end: [String?]
+        var highlights = entry.highlights
         if let brief = PaymentBrief(entry) {
             head = []
+            // Its line about the payment says that.
+            highlights.removeAll { $0.kind == .newRecipient }
             end = [
                 "Requested by \(text.caller). \(brief.cause) Waiting for \(needed), until \(until).",
                 "For the details: renclave inbox show \(Hex.encode(entry.identifier))", command,
@@ -96,7 +99,9 @@ extension WebhookEvent {
             ]
             end = [entry.because.map { "Why it needs approval: \($0.text)" }, entry.warning, command]
         }
-        var event = WebhookEvent("approval.waiting", entry, head.compactMap(\.self), end: end.compactMap(\.self))
+        let news = highlights.map { "\($0.kind.label): \($0.words)" }
+        var event = WebhookEvent(
+            "approval.waiting", entry, news + head.compactMap(\.self), end: end.compactMap(\.self))
         // Each start of a gateway tells it again. By this id, a receiver can drop the repeats.
         event.identifier = "msg_\(Hex.encode(entry.identifier))" + (entry.rules.map { "v\($0.version)" } ?? "")
         return event
@@ -121,7 +126,8 @@ extension WebhookEvent {
 
     private static func summary(of entry: InboxEntry) -> [String] {
         if let brief = PaymentBrief(entry) {
-            return ["Payment: \(brief.amount) to \(brief.recipient)", "From: \(brief.sender)", "Fee: \(brief.fee)"]
+            let recipient = brief.recipient + (entry.recipientHistory == .neverPaid ? ", NEVER PAID before" : "")
+            return ["Payment: \(brief.amount) to \(recipient)", "From: \(brief.sender)", "Fee: \(brief.fee)"]
         }
         var lines = entry.text.forDisplay.summary
         if let chain = entry.text.knownChain {

@@ -29,6 +29,7 @@ static const unsigned char script[] = {
 #embed "Page/authenticator.js" suffix(,)
 #embed "Page/passkey.js" suffix(,)
 #embed "Page/approval.js" suffix(,)
+#embed "Page/highlights.js" suffix(,)
 #embed "Page/signed.js" suffix(,)
 #embed "Page/request.js" suffix(,)
 #embed "Page/proposals.js" suffix(,)

@@ -39,7 +39,7 @@ package struct PaymentBrief: Equatable, Sendable {
         fee = "at most \(payment.fee.amount) \(payment.fee.asset.symbol)"
         self.recipient = recipient
         sender = payment.sender + wallet + nonce
-        cause = entry.because?.brief ?? "The rule \"\(text.rule)\" requires approval."
+        cause = entry.briefCause ?? "The rule \"\(text.rule)\" requires approval."
     }
 
     private static func canOmit(_ detail: ApprovalText.Line, of payment: PlainPayment) -> Bool {

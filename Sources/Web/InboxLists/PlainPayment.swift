@@ -44,6 +44,8 @@ package struct PlainPayment: Equatable, Sendable {
     package let sender: String
     /// An address, with its name if the rules have one. For a token account, it's the owner if that is known.
     package let recipient: String
+    /// The address that is paid and, for a token account, its owner if that is known.
+    package let addresses: [String]
     /// False for a stranger.
     package let isKnownRecipient: Bool
     /// Whether the recipient is a token account whose owner the summary doesn't name.
@@ -58,6 +60,7 @@ package struct PlainPayment: Equatable, Sendable {
 
         var line = LineReader(pay)
         guard let money = line.money(on: chain), line.skip(.to), var recipient = line.address() else { return nil }
+        let account = recipient
         let isToTokenAccount = line.skip(.tokenAccount)
         var isOwnerUnknown = isToTokenAccount
         if isToTokenAccount {
@@ -85,6 +88,7 @@ package struct PlainPayment: Equatable, Sendable {
         self.fee = fee
         self.sender = sender
         self.recipient = recipient
+        addresses = [account, recipient].map { named in String(named.prefix { $0 != " " }) }
         self.isOwnerUnknown = isOwnerUnknown
         isKnownRecipient = lines[.unnamed] == nil
     }

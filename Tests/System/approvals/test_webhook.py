@@ -74,7 +74,7 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     event = receiver.take("approval.waiting")
     assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1",
                              "payment_id": "@all"}
-    assert re.match(r"Payment: [\d.]+ ETH on Ethereum to 0x1{40} \(UNNAMED", event["text"]), event["text"]
+    assert re.match(r"Payment: [\d.]+ ETH on Ethereum to 0x1{40} \(UNNAMED.*NEVER PAID", event["text"]), event
     assert 'payment ID (unverified): "·all"' in event["text"]
     assert f"renclave inbox approve {waiting}" in event["text"] and "to 0x" + "11" * 20 in event["text"]
     assert not re.search(r"[<>@#*`\[\]|/\u202e]|\.\w*[a-z]", event["text"]), event["text"]
@@ -85,16 +85,20 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     office.wallet.call("/sign", **request)
     assert receiver.take("approval.signed")["data"]["transaction_id"] == signed["transaction_id"]
     office.inbox.reject(office.ask(office.payment()), office.dora, "ask @here")
-    receiver.take("approval.waiting")
+    assert "NEVER PAID" not in receiver.take("approval.waiting")["text"]
     assert 'Rejected by dora: "ask ·here"' in receiver.take("approval.rejected")["text"]
 
 
 def test_a_program_hears_of_each_row_of_a_list_and_once_of_its_total(office, receiver):
     office.load(assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}])
-    office.wallet.call("/sign/batch", requests=[payment(10**18, nonce=each) | {"list": "March"} for each in range(3)])
+    rows = [payment(10**18, nonce=each) | {"list": "March"} for each in range(3)]
+    rows[1] |= {"payment_id": "INV-1", "note": "[Corrected: was 0.1 ETH] Rent"}
+    office.wallet.call("/sign/batch", requests=rows)
     assert len({receiver.take("approval.waiting")["data"]["request"] for _ in range(3)}) == 3
     event = receiver.take("list.waiting")
     assert event["data"]["count"] == 3 and "Total: 3 ETH" in event["text"], event
+    assert re.search(r'CORRECTED: Payment "INV-1", 1 ETH .* "was 0.1 ETH"', event["text"]), event["text"]
+    assert "Never paid before: 0x1111" in event["text"]
     assert event["text"].endswith(f"renclave inbox approve {event['data']['list_id']}")
 
 

@@ -27,6 +27,7 @@ struct ConsolePhrasesTests {
         script.list("WALLET_DETAILS", of: DetailLabel.self) { $0.role == .walletName || $0.role == .walletOrigin }
         script.list("ROUTINE_DETAILS", of: DetailLabel.self) { $0.role == .routine }
         script.table("SCREEN_PHRASE", of: ScreenPhrase.self)
+        script.table("NOTE_MARK", of: NoteMark.self)
         script.table("TOKEN_METHOD", of: TokenMethod.self)
         script.table("RULE_LABEL", of: RuleLine.Label.self)
         script.table("RULE_PHRASE", of: RulePhrase.self)

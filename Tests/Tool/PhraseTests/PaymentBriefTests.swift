@@ -49,6 +49,17 @@ struct PaymentBriefTests {
         #expect(brief.recipient.hasSuffix(ending))
     }
 
+    @Test("marks count only at the start of a note, and their details can't close them")
+    func marks() throws {
+        func highlights(_ note: String) throws -> [String] {
+            try waiting("token") { $0.note = note }.highlights.map { "\($0.kind.label) \($0.words)" }
+        }
+        let corrected = NoteMark.corrected.text("was [2] ETH")
+        let expected = [#"CORRECTED The sender says: "was (2) ETH""#, #"IN DOUBT The sender says: "Like Ac""#]
+        #expect(try highlights("\(corrected) [Check: Like Ac") == expected)
+        #expect(try highlights("Rent \(corrected)") == [])
+    }
+
     @Test("any other request has no short form", arguments: unusualRequests)
     func unusual(name: String) throws {
         let entry = try waiting(name)

@@ -43,6 +43,23 @@ struct ReportTests {
         #expect(recent.list(within: 1000).bytes.count <= 1002)
     }
 
+    @Test("a list is reported while people are asked about it, and after it has ended")
+    func lists() {
+        func row(_ number: Int64, of list: String, _ state: StateName, request: String? = nil) -> RecentPayments.Item {
+            let payment = ReportedPayment {
+                ($0.number, $0.list, $0.state, $0.inboxRequest) = (number, list, state, request)
+                ($0.goesOn, $0.isFinal) = (state != .mined, state == .mined)
+            }
+            return RecentPayments.Item(payment)
+        }
+        var recent = RecentPayments()
+        recent.record([row(1, of: "held", .waiting, request: "ab"), row(2, of: "routine", .sent)])
+        recent.record([row(1, of: "held", .sent)])
+        #expect(recent.lists == ["held"])
+        recent.record([row(1, of: "held", .mined), row(2, of: "routine", .mined)])
+        #expect(recent.lists == ["held", "routine"])
+    }
+
     @Test("a large report delays the next one, and an unchanged one is repeated each minute")
     func pace() {
         var schedule = ReportSchedule()

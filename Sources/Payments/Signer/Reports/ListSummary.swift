@@ -50,8 +50,10 @@ extension ListRow {
             .rejected
         case .waiting where !isInInbox: .pending
         case .waiting: reason == Reason.overBudget.rawValue ? .overBudget : .waiting
-        case .sent, .stuck, .mined: .paid
-        case .rejected, .failed, .replaced, .outcomeUnknown: .failed
+        // An unknown outcome may be a payment, so no one must be told that it failed.
+        case .sent, .stuck, .outcomeUnknown: .sent
+        case .mined: .paid
+        case .rejected, .failed, .replaced: .failed
         case .cancelled: nil
         }
     }

@@ -22,8 +22,9 @@ struct RecentPayments: Sendable {
         /// Whether the signer is asking a node about it.
         let isWatched: Bool
         let isWaiting: Bool
-        /// Set if people are asked about it, or have rejected it, as a row of that list.
-        let listInInbox: String?
+        let list: String?
+        /// Whether people are asked about it, or were earlier.
+        fileprivate(set) var hasAskedPeople: Bool
         let json: WrittenJSON
         /// Higher for a later change.
         fileprivate var rank = 0
@@ -38,7 +39,8 @@ struct RecentPayments: Sendable {
             isWaiting = payment.state == .waiting
             isOpen = (isWaiting ? payment.goesOn : payment.isOpen) && !payment.isCancelling
             isWatched = [.sent, .stuck, .mined].contains(payment.state) && !payment.isFinal
-            listInInbox = isWaiting && payment.inboxRequest != nil || payment.isRejectedByPerson ? payment.list : nil
+            list = payment.list
+            hasAskedPeople = isWaiting && payment.inboxRequest != nil || payment.isRejectedByPerson
             let mark = isOpen ? WrittenJSON(.bool(true)) : nil
             json = .object(payment.json.reportMembers(named: Self.fields) + [("open", mark)])
         }
@@ -51,21 +53,26 @@ struct RecentPayments: Sendable {
     /// Their reasons and transactions can change without an event.
     var unsettled: [Int64] { items.values.filter { $0.isOpen || $0.isWaiting }.map(\.number) }
 
-    /// The names of those that people may look at. Lists with waiting rows come first, and then the last changed.
+    /// The names of those that people may look at: lists that wait for them, then those that they have decided on, and
+    /// then those that have ended, because people may have approved them before this signer started.
     var lists: [String] {
+        let running = Set(items.values.filter(\.isOpen).compactMap(\.list))
+        let rows = items.values.filter { $0.hasAskedPeople || $0.list.map(running.contains) == false }
+        func urgency(_ item: Item) -> Int { item.hasAskedPeople ? (item.isWaiting ? 2 : 1) : 0 }
+        let names = rows.sorted { (urgency($0), $0.rank) > (urgency($1), $1.rank) }.compactMap(\.list)
         var seen: Set<String> = []
-        let rows = items.values.filter { $0.listInInbox != nil }
-            .sorted { ($0.isWaiting ? 1 : 0, $0.rank) > ($1.isWaiting ? 1 : 0, $1.rank) }
-        return Array(rows.compactMap(\.listInInbox).filter { seen.insert($0).inserted }.prefix(ReportCalls.mostLists))
+        return Array(names.filter { seen.insert($0).inserted }.prefix(ReportCalls.mostLists))
     }
 
-    var hasRowsInInbox: Bool { items.values.contains { $0.isWaiting && $0.listInInbox != nil } }
+    /// Their totals can change without an event.
+    var listsInInbox: Set<String> { Set(items.values.filter { $0.isWaiting && $0.hasAskedPeople }.compactMap(\.list)) }
 
     /// - Parameter changed: oldest first.
     mutating func record(_ changed: [Item]) {
         for var item in changed where items[item.number]?.json.bytes != item.json.bytes {
             lastRank += 1
             item.rank = lastRank
+            if items[item.number]?.hasAskedPeople == true { item.hasAskedPeople = true }
             items[item.number] = item
         }
         for item in lastChanged.dropFirst(ReportCalls.mostPayments) where !item.isOpen && !item.isWaiting {

@@ -33,7 +33,9 @@ actor Reporter {
     private var position: (term: Term, event: Int64, mark: JournalMark?)?
     private var hasPromised = false
     private var lastReview = Duration.zero
-    private var lists: [ReportedList] = []
+    private var lists: [(name: String, summary: ReportedList)] = []
+    /// Those whose summaries are outdated.
+    private var changedLists: Set<String> = []
     private var nextListReading = Duration.zero
     private var balances: (list: [WrittenJSON], time: Duration)?
 
@@ -109,19 +111,27 @@ actor Reporter {
         if items.contains(where: { changed.contains($0.number) }) { schedule.recordChange(at: now) }
         if isReviewDue { lastReview = now }
         position = (term, event, mark)
-        if !items.isEmpty || recent.hasRowsInInbox && now >= nextListReading { try await readLists() }
+        changedLists.formUnion(items.compactMap(\.list))
+        if !items.isEmpty || now >= nextListReading { changedLists.formUnion(recent.listsInInbox) }
+        if !changedLists.isEmpty { try await readLists() }
         return true
     }
 
     /// Rows are announced, and begin to wait for a budget, without an event.
     private func readLists() async throws {
         let (caller, start) = (terms.payments.caller, now)
-        var found: [ReportedList] = []
+        let outdated = changedLists
+        var found: [(name: String, summary: ReportedList)] = []
         for name in recent.lists {
+            if !outdated.contains(name), let known = lists.first(where: { $0.name == name }) {
+                found.append(known)
+                continue
+            }
             let rows = try await journal.read { try $0.rows(ofList: name, caller: caller) }
-            found.append(ReportedList(name: name, rows: rows))
+            found.append((name, ReportedList(name: name, rows: rows)))
         }
-        if found != lists { schedule.recordChange(at: now) }
+        changedLists.subtract(outdated)
+        if found.map(\.summary) != lists.map(\.summary) { schedule.recordChange(at: now) }
         lists = found
         nextListReading = now + max(.seconds(5), (now - start) * 100)
     }
@@ -167,7 +177,7 @@ actor Reporter {
             ("balances", .list(balances?.list ?? [])), ("balances_age_ms", age), ("open", recent.open),
         ]
         head += added
-        if !lists.isEmpty { head.append(("lists", .list(lists.map { WrittenJSON(valid: $0.json) }))) }
+        if !lists.isEmpty { head.append(("lists", .list(lists.map { WrittenJSON(valid: $0.summary.json) }))) }
         if !added.isEmpty { hasPromised = true }
         let room = schedule.mostBytes - WrittenJSON.object(head + [("payments", .list([]))]).bytes.count
         let body = WrittenJSON.object(head + [("payments", recent.list(within: room))]).bytes

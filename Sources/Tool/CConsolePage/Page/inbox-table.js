@@ -39,6 +39,7 @@ const requestRow = (entry) => () => {
       (entry.warning || (hasAlarm(approval) && !isLookAlike)) && badge("bad", "Warning"),
       exception ? badge(isLookAlike ? "bad" : "wait", EXCEPTION_BADGES[exception])
         : waits && hasUnnamedReceiver(approval) && badge("wait", "Unnamed recipient"),
+      highlightsOf(entry).map(highlightBadge),
     ],
   };
 };
@@ -50,14 +51,16 @@ const groupRow = ({ id, name }, rows) => () => {
     href: `#list=${id}`, entry, reference: name, lead: avatar("list", entry.warning ? "bad" : "accent"),
     title: [el("span.headline", counted(rows.length, "payment")), moneyLines(listTotals(rows))],
     marks: [tallyBadge(rows), entry.warning && badge("bad", "May already be signed"),
-      unnamed > 0 && badge("wait", counted(unnamed, "unnamed recipient"))],
+      unnamed > 0 && badge("wait", counted(unnamed, "unnamed recipient")),
+      highlightsIn(rows).map(({ highlight, words }) => badge(HIGHLIGHTS[highlight.kind].tone, words))],
   };
 };
 
-/** @type {(list: InboxList) => InboxRow} */
-const decidedListRow = ({ id, name, decided }) => () => ({
+/** @type {(list: InboxList, outcome?: string) => InboxRow} */
+const decidedListRow = ({ id, name, decided }, outcome) => () => ({
   href: `#list=${id}`, entry: decided[0], reference: name, lead: avatar("list"),
-  title: el("span.headline", counted(decided.length, "payment")), marks: stateBadges(decided),
+  title: el("span.headline", counted(decided.length, "payment")),
+  marks: outcome ? badge("good", outcome) : stateBadges(decided),
 });
 
 /** @param {Cells} cells */
@@ -75,14 +78,15 @@ const inboxTable = (rows, size = INBOX_ROWS) => paged(rows, size, (some) => el("
 const unreadNotice = (count) => count > 0 && el("p.notice.bad", `The gateway sent ${counted(count, "request")} that `
   + "this page can’t read or whose ID doesn’t match. Review them with ", el("code", "renclave inbox"), ".");
 
-/** @param {Awaited<ReturnType<typeof loadInbox>>} inbox */
+/** @param {Awaited<ReturnType<typeof loadInboxWithOutcomes>>} inbox */
 function showInbox(inbox) {
   const groups = inbox.lists.flatMap((each) =>
     [each.ordinary, each.warned].filter((rows) => rows.length > 0).map((rows) => groupRow(each, rows)));
   const finished = inbox.lists.filter(({ ordinary, warned, decided }) =>
     decided.length > 0 && ordinary.length + warned.length === 0);
   const waiting = [...groups, ...inbox.waiting.map(requestRow)];
-  const decided = [...inbox.decided.map(requestRow), ...finished.map(decidedListRow)].reverse();
+  const decided = [...inbox.decided.map(requestRow),
+    ...finished.map((each) => decidedListRow(each, inbox.outcomes[each.id]))].reverse();
   return [
     unreadNotice(inbox.unread),
     inbox.people?.length === 0 && el("p.notice", "The rules have no passkey for this page yet. ",

@@ -29,6 +29,7 @@ function readProgress(entry) {
     isRejectedWithList: rejection.whole_list === true,
     transaction: asText(entry.transaction_id),
     warning: bounded(entry.warning),
+    recipientHistory: asText(entry.recipient_history), approvalLoss: asText(entry.approval_loss),
     list: shortened(asText(entry.list), 128), acceptsPasskeyLists: entry.passkey_lists === true,
     because: { text: bounded(because.text), reason: asText(because.reason), condition: asText(because.condition) },
   };
@@ -91,6 +92,15 @@ async function loadInbox(comingOverview) {
   const tasks = [...waiting.map((entry) => [entry]), ...lists.flatMap(({ ordinary, warned }) => [ordinary, warned])];
   showCount(tasks.filter((rows) => !rows.every(isApprovedHere)).length + proposals.length);
   return { ...requests, proposals, lists, waiting, decided: singles.filter(({ state }) => state !== "waiting") };
+}
+
+// Reports are large, so they are loaded only if a list may have been paid.
+async function loadInboxWithOutcomes(comingOverview) {
+  const inbox = await loadInbox(comingOverview);
+  const signed = inbox.lists.filter(mayBePaid);
+  const { reports } = signed.length > 0 ? inbox.reports ?? await loadReports() : { reports: [] };
+  const outcomes = Object.fromEntries(signed.map((each) => [each.id, paidWords(each, reportedParts(each, reports))]));
+  return { ...inbox, outcomes };
 }
 
 // A request's ID stands for its text and its payment. The other fields have all that a view shows of `entries`.

@@ -42,6 +42,8 @@ class Delivery {
     this.left = failed;
     this.missesPeers ||= missesPeers;
     if (!failed.length) Delivery.unfinished.delete(this);
+    // A warning about peers must stay until the person has read it.
+    if (!failed.length && !this.missesPeers) this.element.closest(".pay-run")?.classList.add("settled");
     this.show(failed);
     this.element.dispatchEvent(new Event("decided", { bubbles: true }));
   }

@@ -35,6 +35,9 @@ function listSummary(rows) {
     unnamed.length > 0 && el("div.notice.wait.alarm", icon("warning"),
       el("div", el("strong", counted(byRecipient(unnamed).length, "unnamed recipient")),
         moneyLines(listTotals(unnamed)))),
+    highlightsIn(rows).map(({ highlight, rows: found, words }) =>
+      el(`div.notice.highlight.${HIGHLIGHTS[highlight.kind].tone}`, el("strong", words),
+        highlight.kind === "askedAgain" ? el("p", highlight.words) : moneyLines(listTotals(found)))),
   ];
 }
 
@@ -85,8 +88,8 @@ class GroupCard {
         + "`--reject PAYMENT_ID --reason TEXT`.")), command(`renclave inbox approve ${commandID}`)]
       : [reason, this.problem, el("div.buttons", this.button)]);
     this.badges = el("span.marks", tallyBadge(rows));
-    this.element = el("section.pay-run",
-      el("div.head", el("h2", rows[0].warning ? "May already be signed" : "Waiting for approval"), this.badges),
+    this.heading = el("h2", rows[0].warning ? "May already be signed" : "Waiting for approval");
+    this.element = el("section.pay-run", el("div.head", this.heading, this.badges),
       el("div.card.decision", this.summary,
         rows[0].warning && el("p.notice.bad.alarm.warning", icon("warning"), SIGNED_BEFORE), this.actions),
       el("div.stack.review", largestCard(rows), this.finder(place), this.found));
@@ -95,8 +98,8 @@ class GroupCard {
 
   /** @param {number} place A search narrows the rows that are shown, but never those that are signed. */
   finder(place) {
-    const sorted = [...this.rows].sort(({ payment: one }, { payment: other }) =>
-      Number(other.isUnnamed) - Number(one.isUnnamed) || largestFirst(one, other));
+    const sorted = [...this.rows].sort((one, other) => prominence(other) - prominence(one)
+      || Number(other.payment.isUnnamed) - Number(one.payment.isUnnamed) || largestFirst(one.payment, other.payment));
     const texts = sorted.map(searchedIn);
     let query = "";
     const draw = () => {
@@ -122,6 +125,7 @@ class GroupCard {
   line(entry) {
     const { approval, payment, warning } = entry;
     const [key, id] = [paymentKey(approval), approval.payment_id ?? approval.flexible?.id];
+    const [{ marks, rest: note }, highlights] = [markedNote(approval.note), highlightsOf(entry)];
     const mark = (/** @type {Event} */ event) => {
       if (this.isLocked) return event.preventDefault();
       const change = box.checked ? "add" : "delete";
@@ -133,12 +137,13 @@ class GroupCard {
     box.checked = this.marked.has(entry);
     return el("li.list-row",
       el("a", { href: `#request=${approval.id}` },
-        el("span.first", recipientOf(payment), payment.isUnnamed && [" ", badge("wait", "Unnamed")]),
+        el("span.first", recipientOf(payment), payment.isUnnamed && [" ", badge("wait", "Unnamed")],
+          highlights.slice(marks.length).map((each) => [" ", highlightBadge(each)])),
         el("strong", moneyWords(payment.money)),
-        el("span.muted.line", id && foreign(id),
-          id && approval.note && " · ", approval.note && foreign(approval.note)),
+        el("span.muted.line", id && foreign(id), id && note && " · ", note && foreign(note)),
         el("span.muted", foreign(payment.money.chain))),
-      this.signers.length > 0 && el("label.mark", box, "Reject"), warning && el("p.notice.bad", foreign(warning)));
+      this.signers.length > 0 && el("label.mark", box, "Reject"), marks.map(highlightNotice),
+      warning && el("p.notice.bad", foreign(warning)));
   }
 
   showChoice() {
@@ -170,6 +175,7 @@ class GroupCard {
       remember(OWN_NAME, decisions[0].body.name, true);
       const delivery = new Delivery(this.listID, decisions);
       fill(this.badges);
+      fill(this.heading, "Your decision");
       fill(this.actions, delivery.element);
       // Not awaited, so that a slow gateway can't keep the person from freezing.
       delivery.send();

@@ -4,8 +4,8 @@
 // A list as a whole: what its signer reports of it, and its rejection. None of these figures is ever signed.
 
 const LIST_PARTS = {
-  waiting: "Waiting", over_budget: "Waiting for the ceiling", pending: "Not arrived yet", paid: "Paid",
-  rejected: "Rejected", failed: "Not paid",
+  waiting: "Waiting", over_budget: "Waiting for the ceiling", pending: "Not arrived yet", sent: "Not confirmed",
+  paid: "Paid", rejected: "Rejected", failed: "Not paid",
 };
 
 /** @typedef {SignerReport["lists"][number]["parts"]} ListParts */
@@ -13,6 +13,19 @@ const LIST_PARTS = {
 /** @type {(list: InboxList, reports: SignerReport[]) => ListParts | undefined} From the newest report that has it. */
 const reportedParts = ({ caller, name }, reports) => reports.filter(({ source }) => source.caller === caller)
   .flatMap(({ lists }) => lists).find((each) => each.name === name)?.parts;
+
+/** @param {InboxList} list Whether rows are signed, and the inbox has none that are still to be. */
+const mayBePaid = ({ ordinary, warned, exceptions, decided }) =>
+  ordinary.length + warned.length + exceptions.length === 0 && decided.some(({ state }) => state === "signed")
+  && decided.every(({ state }) => state !== "approved");
+
+/** @type {(list: InboxList, parts?: ListParts) => string} Such as "Paid: 299 of 300", once it has ended. */
+function paidWords(list, parts = []) {
+  const count = (/** @type {ListParts} */ some) => some.reduce((sum, part) => sum + part.count, 0);
+  const paid = count(parts.filter(({ state }) => state === "paid"));
+  const hasEnded = mayBePaid(list) && parts.every(({ state }) => ["paid", "rejected", "failed"].includes(state));
+  return hasEnded && paid > 0 ? `Paid: ${paid.toLocaleString("en")} of ${count(parts).toLocaleString("en")}` : "";
+}
 
 /** @param {ListParts} parts */
 const partsOfList = (parts) => el("ul.list-parts", parts.filter(({ state }) => lookUp(LIST_PARTS, state))
@@ -64,11 +77,13 @@ function listRejectionForm(listID, entries, people) {
 }
 
 /** @type {(list: InboxList, parts: ListParts | undefined, people: Person[] | null) => Element | false} */
-function wholeListCard({ id, ordinary, warned, exceptions, decided }, parts, people) {
+function wholeListCard(list, parts, people) {
+  const [{ id, ordinary, warned, exceptions, decided }, paid] = [list, paidWords(list, parts)];
   const open = [...ordinary, ...warned, ...exceptions, ...decided.filter(({ state }) => state === "approved")];
   if (!parts && !open.length) return false;
   return el("section.card.stack.whole-list", el("div.head", el("h2", "The whole list"),
     parts && el("p.source", "Reported by its signer, not verified")),
+  paid !== "" && el("p.notice.good.paid", el("strong", paid)),
   parts ? partsOfList(parts) : el("p.muted", "Its signer hasn’t reported it yet, so it may have more rows."),
   open.length > 0 && people !== null && people.length > 0 && listRejectionForm(id, open, people));
 }

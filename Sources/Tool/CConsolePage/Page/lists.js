@@ -53,12 +53,12 @@ async function readList(entries, byID) {
     // A row that was rejected with its whole list can come again with that list.
     const states = (byID.get(callersPaymentID(entry)) ?? [])
       .filter(({ state, isRejectedWithList }) => state !== "rejected" || !isRejectedWithList).map(({ state }) => state);
-    const mayBePaid = states.includes("approved") || states.includes("signed");
+    const wasApproved = states.includes("approved") || states.includes("signed");
     if (!payment) {
       exceptions.push({ ...entry, exception: textOf(approval.summary, SUMMARY.lookAlike) ? "lookAlike" : "notPlain" });
     } else if (states.includes("rejected")) {
       exceptions.push({ ...entry, exception: "rejectedBefore" });
-    } else if (states.filter((state) => state === "waiting").length > 1 || (mayBePaid && !entry.warning)) {
+    } else if (states.filter((state) => state === "waiting").length > 1 || (wasApproved && !entry.warning)) {
       exceptions.push({ ...entry, exception: "repeatedID" });
     } else {
       rows.push({ ...entry, payment });

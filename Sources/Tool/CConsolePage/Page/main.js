@@ -98,8 +98,8 @@ function presentUnasked(answer, cause) {
     shown = contentOf(answer);
   }
   if (contentOf(answer) === shown) return offer();
-  const isInUse = area.querySelector(".entry, .pay-run, .freeze, details[open]")
-    || area.contains(document.activeElement);
+  const isInUse = area.querySelector(".entry, .pay-run:not(.settled), .freeze, details[open]")
+    || (area.contains(document.activeElement) && !document.activeElement.matches(".settled .outcome"));
   return isInUse ? offer("Update", "primary") : present(answer);
 }
 

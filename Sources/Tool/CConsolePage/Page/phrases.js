@@ -53,6 +53,11 @@ const SCREEN_PHRASE = {
   accountOwner: "the receiver is", ownWallet: "is your wallet",
 };
 
+/** Contract.NoteMark */
+const NOTE_MARK = {
+  corrected: "Corrected", doubt: "Check",
+};
+
 /** Intent.TokenMethod */
 const TOKEN_METHOD = {
   transfer: "transfer(address,uint256)", approve: "approve(address,uint256)",

@@ -52,6 +52,7 @@ function progressOf(entry, isFrozen) {
     el("div.head", badge(tone, state === "rejected" ? word : `${word} · ${tally(entry)}`),
       el("p.source", "Reported by the gateway")),
     state === "waiting" && el("p.because", causeOf(entry)),
+    highlightsOf(entry).map(highlightNotice),
     state === "approved" && el("p", isFrozen ? "The caller won't get a signature while signing is frozen."
       : "The caller can now go ahead, unless a budget has run out or signing is frozen."),
     state === "stale" && el("p", "The caller must send this request again. You can then approve the new request."),

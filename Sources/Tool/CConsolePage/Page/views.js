@@ -9,7 +9,9 @@
 // - `show(answer, subject)` returns its elements. Without `load`, it has no answer and is never refreshed.
 // - `content(answer)` tells whether an answer has changed, if its JSON does not.
 const VIEWS = {
-  inbox: { title: "Inbox", icon: "inbox", isWide: true, load: loadInbox, show: showInbox, content: inboxContent },
+  inbox: {
+    title: "Inbox", icon: "inbox", isWide: true, load: loadInboxWithOutcomes, show: showInbox, content: inboxContent,
+  },
   list: { title: "List", below: "inbox", isWide: true, load: loadList, show: showList, content: inboxContent },
   request: { title: "Request", below: "inbox", load: loadRequest, show: showRequest, content: inboxContent },
   proposal: { title: "Proposal", below: "inbox", load: loadProposal, show: showProposal },

@@ -86,13 +86,13 @@ package enum ReportCalls {
 
         package let standing = Field(
             "state", ReportCalls.text,
-            "`waiting` for people, `over_budget` in the inbox, `paid`, `rejected`, `failed`, or `pending` if they "
-                + "haven't arrived yet.")
+            "`waiting` for people, `over_budget` in the inbox, `sent`, `paid` once mined, `rejected`, `failed`, "
+                + "or `pending` if they haven't arrived yet.")
         package let count = Open.count
         package let totals = Open.totals
     }
 
-    /// A list with rows in the inbox.
+    /// A list that people are asked about, or that has ended recently.
     package struct ListKeys: FieldSet {
         /// The fields.
         package static let keys = ListKeys()
@@ -119,7 +119,7 @@ package enum ReportCalls {
             "All payments that would continue after a freeze, including any that `payments` omits.")
         package let lists = Field(
             "lists", List(Object(ListKeys.keys), 0...ReportCalls.mostLists).optional,
-            "The whole of each list that people are asked about.")
+            "The whole of each list that people are asked about, or that has ended recently.")
         package let problems = Field(
             "problems", List(Object(ProblemKeys.keys), 0...ReportCalls.mostProblems).optional,
             "What needs a person. The gateway posts these to its webhook.")

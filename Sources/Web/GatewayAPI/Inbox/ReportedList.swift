@@ -9,7 +9,7 @@ package struct ReportedList: Equatable, Sendable {
     package enum Standing: String, CaseIterable, Sendable {
         case waiting
         case overBudget = "over_budget"
-        case pending, paid, rejected, failed
+        case pending, sent, paid, rejected, failed
     }
 
     /// What some rows pay of one asset.
@@ -44,6 +44,16 @@ package struct ReportedList: Equatable, Sendable {
     package init(name: String, parts: [Part]) {
         self.name = name
         self.parts = parts
+    }
+
+    /// How many rows have come that far.
+    package func count(_ standing: Standing) -> Int {
+        parts.filter { $0.standing == standing }.reduce(0) { $0 + $1.count }
+    }
+
+    /// Whether some rows are mined, and no other is on its way.
+    package var isPaid: Bool {
+        count(.paid) > 0 && parts.allSatisfy { [.paid, .rejected, .failed].contains($0.standing) }
     }
 
     /// It skips the standings of a later release.

@@ -82,7 +82,8 @@ extension InboxPage {
                 case .repeatedID: "its payment ID appears TWICE"
                 case .rejectedBefore: "REJECTED before"
                 }
-            return "\(entry.name)  \(words): \(ForeignText.quoted(entry.text.paymentID ?? ""))"
+            let news = entry.highlights.map { ", \($0.kind.label)" }.joined()
+            return "\(entry.name)  \(words)\(news): \(ForeignText.quoted(entry.text.paymentID ?? ""))"
         }
         add("Not included, and approved one by one", Self.rows("", lines, atMost: limit))
     }
@@ -105,6 +106,7 @@ extension InboxPage {
         let unnamed = strangers.rows.isEmpty ? "all named" : "\(strangers.recipientCount) UNNAMED".withThousands
         rows.append(("Recipients", "\(group.recipientCount)".withThousands + " (\(unnamed) in the rules)"))
         rows += Self.rows("To unnamed", strangers.totals.map(\.words), atMost: .max)
+        rows += Self.highlights(in: group)
         rows += Self.rows("Fees", group.fees.map { "at most \($0.words)" }, atMost: .max)
         rows += Self.rows("Total", group.totals.map { "\($0.words), in \($0.count.payments)" }, atMost: .max)
         let warnings = entries.compactMap(\.warning)
@@ -115,12 +117,27 @@ extension InboxPage {
         add(heading, rows)
     }
 
+    /// No corrected or doubtful row is ever left out. Its note has the old terms or the doubt.
+    private static func highlights(in group: PaymentGroup) -> [Statement] {
+        Highlight.Kind.allCases.reversed().flatMap { kind -> [Statement] in
+            let found = group.highlighted(kind).rows.map(\.entry)
+            switch kind {
+            case .corrected, .doubt: return rows(kind.label, found.map(line), atMost: .max)
+            case .newRecipient: return rows(kind.label, found.map(line))
+            case .uncheckedRecipient, .askedAgain:
+                let words = found.flatMap(\.highlights).filter { $0.kind == kind }.map(\.words)
+                return rows(kind.label, tally(words, of: group.rows.count))
+            }
+        }
+    }
+
     /// The caller's own words come last, so that they can't pass for an amount.
     private static func line(of entry: InboxEntry) -> String {
         let text = entry.text
         let deed = PlainPayment(text).map { "\($0.money.words) to \($0.recipient)" }
         let own: [String] = [text.paymentID.map { ForeignText.quoted($0) }, text.note?.readableQuote].compactMap(\.self)
-        return ([deed ?? "request \(entry.name)"] + own).joined(separator: "  ")
+        let isNew = entry.recipientHistory == .neverPaid
+        return ([(deed ?? "request \(entry.name)") + (isNew ? ", never paid" : "")] + own).joined(separator: "  ")
     }
 
     /// Each different text, and for how many payments it holds, unless that is all of them.
@@ -146,6 +163,7 @@ extension ReportedList.Standing {
         case .waiting: "Waiting"
         case .overBudget: "Over ceiling"
         case .pending: "Not here yet"
+        case .sent: "Not confirmed"
         case .paid: "Paid"
         case .rejected: "Rejected"
         case .failed: "Not paid"

@@ -33,6 +33,7 @@ package struct InboxPage {
         rows.append(("Caller", "\(text.caller), under the rule \"\(text.rule)\"\(identifier)"))
         if let note = text.note { rows.append(("Caller's note", note.readableQuote)) }
         if let cause = entry.because { rows.append(("Held because", cause.text)) }
+        rows += entry.highlightRows
         rows += Self.progress(of: entry)
         if let warning = entry.warning { rows.append(("WARNING", warning)) }
         if !entry.isNamedByItsText {
@@ -84,6 +85,7 @@ package struct InboxPage {
             Screen.readableRows(ofNote: text.note, paymentID: text.paymentID) + details.map { ($0.label, $0.text) }
         if !rows.isEmpty { add("Details (the caller can choose these labels)", rows) }
         if let cause = entry.because { add("Why it needs approval, reported by the gateway", [("", cause.text)]) }
+        if case let news = entry.highlightRows, !news.isEmpty { add("What is new (unverified)", news) }
         add("What it does", text.forDisplay.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
     }
@@ -220,6 +222,9 @@ extension InboxEntry {
             given.name == name && given.assertion == nil && (try? key.verify(given.signature, of: message)) != nil
         }
     }
+
+    /// What must stand out about it. The texts aren't escaped.
+    fileprivate var highlightRows: [Statement] { highlights.map { ($0.kind.label, $0.words) } }
 
     /// The approvers who haven't approved yet, as the gateway reports them.
     package var remainingApprovers: [String] {

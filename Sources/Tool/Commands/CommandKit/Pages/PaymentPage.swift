@@ -28,6 +28,8 @@ package struct PaymentPage {
     /// - Parameter columns: those of the terminal, if it tells them.
     package init?(_ entry: InboxEntry, columns: Int?) {
         guard entry.state == .waiting, let brief = PaymentBrief(entry) else { return nil }
+        // The note has the old terms or the doubt, and must not be cut.
+        guard !entry.highlights.contains(where: { $0.kind == .corrected || $0.kind == .doubt }) else { return nil }
         let text = entry.text
         let width = max(columns ?? Self.usualColumns, 40) - Self.margin
         func row(_ label: String, _ words: String) -> [String] {
@@ -39,6 +41,7 @@ package struct PaymentPage {
         top += row("To", brief.recipient)
         top += row("From", brief.sender)
         top += row("Caller", text.caller + reference)
+        top += entry.highlights.flatMap { row("New", $0.words) }
         let why = row("Why", entry.because == nil ? brief.cause : "\(brief.cause) (unverified)")
         let end = why + row("Needs", "\(Self.progress(of: entry)). For the details, add --whole.")
         let count = top.count + end.count
