@@ -53,6 +53,64 @@ extension RulesDraft {
                 + "requests alone. To undo that: renclave rules remove approver \(name.shellWord) --rule NAME")
     }
 
+    /// Rules that accept some passkeys, but fewer than their approvers have.
+    package struct PasskeyShortage {
+        fileprivate let person: String
+        fileprivate let places: [Int]
+        /// Their names, for a message.
+        fileprivate let rules: String
+        /// How many passkeys would have to count.
+        fileprivate let count: Int
+        /// Whether passkeys alone could then approve.
+        fileprivate let needsNoKey: Bool
+
+        /// What it means for the person.
+        package var words: String {
+            "Fewer than \(count) approvals can come from passkeys in \(rules), so the passkey of \(person.quoted) "
+                + "won't count after others have used theirs."
+        }
+
+        /// What a member is asked.
+        package var question: String {
+            needsNoKey ? "Should \(count) passkeys be enough, without anyone's key?" : "Should \(count) passkeys count?"
+        }
+    }
+
+    /// Where a person's passkey doesn't count after those of the other approvers.
+    package func passkeyShortages(for name: String) throws(CommandFailure) -> [PasskeyShortage] {
+        let now = try RulesMistakes.read(text.bytes, under: manifest) { _ in [] }
+        var byCount: [Int: [Int]] = [:]
+        for (place, rule) in now.rules.enumerated() where rule.kind.allowed.isDisjoint(with: [.export, .delegate]) {
+            let terms = rule.approvalTerms
+            let holders = now.approvers.filter { person in
+                person.passkey != nil && terms.names?.contains(person.name) ?? (person.member != nil)
+            }
+            let useful = min(holders.count, rule.approvals)
+            guard terms.mostPasskeys > 0, terms.mostPasskeys < useful, holders.contains(where: { $0.isNamed(name) })
+            else { continue }
+            byCount[useful, default: []].append(place)
+        }
+        return byCount.sorted { $0.key < $1.key }.map { count, places in
+            PasskeyShortage(
+                person: name, places: places, rules: names(of: places), count: count,
+                needsNoKey: places.contains { now.rules[$0].approvals == count })
+        }
+    }
+
+    /// Leaves the rules as they are, and tells the author how to change them later.
+    package mutating func warn(of shortage: PasskeyShortage) {
+        let rules = shortage.places.map { "--rule \(before.rules[$0].name.shellWord)" }
+        let options = ["--passkeys \(shortage.count)"] + rules + hintOptions.map(\.shellWord)
+        remarks.append(
+            "Warning: \(shortage.words) To change that: renclave rules add approver \(shortage.person.shellWord) "
+                + options.joined(separator: " "))
+    }
+
+    /// Lets that many approvals come from passkeys.
+    package mutating func acceptPasskeys(_ shortage: PasskeyShortage) {
+        setPasskeys(shortage.count, in: shortage.places)
+    }
+
     /// Lets a person freeze with their key or passkey, or ends that.
     package mutating func setMayFreeze(_ mayFreeze: Bool, of name: String) throws(CommandFailure) {
         // Only a member approves without an entry.

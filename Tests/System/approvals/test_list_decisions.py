@@ -89,3 +89,21 @@ def test_a_gateway_that_adds_changes_or_repeats_a_row_gets_no_other_approval(own
 def test_rules_of_version_25_open(trial):
     shown = trial.run("", f"env -u RENCLAVE_QUORUM renclave rules check {ROOT}/Tests/Vectors/files/25/rules.json")
     assert "WHOLE LIST" in shown.stdout and "team 30" in shown.stdout
+
+
+def test_a_member_learns_how_many_approvals_new_rules_void_and_the_rows_say_why_they_ask_again(own_office):
+    office = own_office
+    office.load()
+    requests = [office.payment() | {"payment_id": f"May-{number}"} for number in range(2)]
+    for request in requests:
+        office.inbox.approve(office.ask(request), office.fay)
+
+    def screen(url, **changes):
+        office.members.write(Office.RULE | changes, approvers=[each.entry for each in office.people])
+        return office.trial.run(url, "renclave rules approve rules.json --as alice --yes").stderr
+
+    assert "void" not in screen(office.instance.url, approvers=["alice", "dora", "fay"])
+    assert "These rules void 2 approvals" in screen(office.instance.url, passkeys=2)
+    assert "Can't tell how many pending approvals" in screen("", passkeys=0)
+    office.load(Office.RULE | {"passkeys": 2})
+    assert office.inbox[office.ask(requests[0])]["approval_loss"] == "rules_changed"

@@ -277,6 +277,19 @@ def test_a_passkey_counts_unasked_only_beside_a_key_and_where_no_rule_forbids_it
     assert desk.read()["rules"][0].get("passkeys") == passkeys
 
 
+def test_a_second_passkey_counts_only_if_the_member_says_so(desk):
+    first, second = PasskeyHolder("lea").entry, PasskeyHolder("max").entry
+    desk.leave(first, second)
+    desk.add(first)
+    before = desk.file.read_bytes()
+    assert "renclave rules add approver max --passkeys 2 --rule large" in desk.add(second)
+    assert desk.read()["rules"][0]["passkeys"] == 1
+    desk.file.write_bytes(before)
+    code, shown = run_at_terminal(["renclave", "rules", "add", "approver", "max", "--words", words_of(second)],
+                                  desk.trial.environment(desk.url), desk.trial.folder, [("Type yes or no: ", "yes")])
+    assert code == 0 and "PERMITS MORE" in shown and desk.read()["rules"][0]["passkeys"] == 2
+
+
 def test_a_gateway_keeps_the_last_passkeys_and_lists_those_of_its_peers(office, stack):
     fleet = office.instance, office.trial.new_instance("peer", EXPECTED_QUORUM_KEY=office.members.quorum_key)
     fleet[0].restart("gateway", CONSOLE_URL="https://Console.Example:443/path")

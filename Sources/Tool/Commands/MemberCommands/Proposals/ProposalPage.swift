@@ -69,6 +69,7 @@ package struct ProposalPage {
         if comparison.permitsMore, isLong { say("Warning: These rules permit MORE than before.") }
         let bases = proven.current.map { [$0] } ?? predecessors.map(\.rules)
         try await UndoneRemovals(by: rules, since: bases, at: proven.address, in: session).lines.forEach(say)
+        await VoidedApprovals.warnings(from: bases.first, to: rules, at: proven.address, in: session).forEach(say)
         if isInForce, proven.lackGrant(rules) {
             say(
                 """

@@ -84,7 +84,27 @@ struct RulesAddApproverCommand: ToolCommand {
             }
             if words == nil { try compare(new, in: session) }
         }
+        if passkeys == nil, !draft.before.approvers.contains(where: { $0.isNamed(name) && $0.passkey != nil }) {
+            offerMorePasskeys(to: &draft, in: session)
+        }
         return try await edit.finish(draft, in: session)
+    }
+
+    /// Otherwise the person would find out only when a payment waits. A script gets a warning, and permits no more.
+    private func offerMorePasskeys(to draft: inout RulesDraft, in session: CommandSession) {
+        // Invalid rules are reported when the draft is finished.
+        for shortage in (try? draft.passkeyShortages(for: name)) ?? [] {
+            guard session.input.isTerminal else {
+                draft.warn(of: shortage)
+                continue
+            }
+            session.output.remark(shortage.words)
+            if Confirmation.choose(shortage.question, in: session) {
+                draft.acceptPasskeys(shortage)
+            } else {
+                draft.warn(of: shortage)
+            }
+        }
     }
 
     /// Switching lists on or off must not add an existing approver to rules that the author hasn't named.

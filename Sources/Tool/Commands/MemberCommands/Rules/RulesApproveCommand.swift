@@ -54,6 +54,9 @@ struct RulesApproveCommand: ToolCommand {
         let undone = try await UndoneRemovals(
             by: rules, since: predecessors.map(\.rules), at: manifest == nil ? nil : address, in: session)
         undone.lines.forEach(session.output.remark)
+        let active = predecessors.first?.rules
+        await VoidedApprovals.warnings(from: active, to: rules, at: manifest == nil ? nil : address, in: session)
+            .forEach(session.output.remark)
         let freezes = try await freezes(before: rules, under: manifest, at: address, in: session)
         let endsFreeze = try approving.endsFreeze(freezes)
         if freezes.isFrozen { session.output.remark(freezes.warning(isKept: !endsFreeze)) }
