@@ -25,7 +25,7 @@ struct GrantAtUnlock {
     ///   - setupKey: of an enclave that still waits for shares.
     ///   - attestedAt: the time of its document, if another member has sent that.
     func approval(by known: OwnKey?, setupKey: QuorumPublicKey?, attestedAt: Int64? = nil) async -> SignedText? {
-        guard let rules = await rulesWithBudgets() else {
+        guard let rules = await rulesWithBudgets(isOnline: attestedAt == nil) else {
             if lost.logs.areGiven {
                 session.output.remark(
                     "Note: The spending figures you provided weren't used, because there are no valid rules "
@@ -83,10 +83,10 @@ struct GrantAtUnlock {
         }
     }
 
-    private func rulesWithBudgets() async -> SigningRules? {
+    private func rulesWithBudgets(isOnline: Bool = true) async -> SigningRules? {
         do {
             let restoring = RulesRestoring(address: exchange.address, session: session)
-            let rules = try await restoring.newest(under: exchange.manifest)
+            let rules = try await restoring.newest(under: exchange.manifest, isOnline: isOnline)
             return rules.flatMap { !$0.budgets.isEmpty && $0.validUntil > session.clock().milliseconds ? $0 : nil }
         } catch {
             warn(of: error)

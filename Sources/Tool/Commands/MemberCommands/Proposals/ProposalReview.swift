@@ -149,7 +149,7 @@ package struct ProposalReview {
     private func finish(_ approved: ApprovedRules, grants: [SignedText], resumptions: [SignedText]) async throws {
         let isComplete = approved.isComplete(under: manifest)
         if isComplete {
-            let all = await FreezeExchange(at: exchange.address, under: manifest, in: session)
+            let all = try await FreezeExchange(at: exchange.address, under: manifest, in: session)
                 .resumptions(of: proven.freezes.open, under: rules.mark, beside: resumptions).texts
             let answer = try await GatewayClient.withClient(of: exchange.address, in: session) {
                 try await $0.call(RulesCalls.load, approved.json(beside: all))
