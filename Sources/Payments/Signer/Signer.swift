@@ -241,6 +241,8 @@ package struct Signer: Sendable {
         case .cancel: await rest(call) { try await $0.cancel(route.parameter) }
         case .check: await rest(call) { try await $0.check(ListToCheck(request: body)) }
         case .announce: await rest(call) { try await $0.announce(AnnouncedList(request: body)) }
+        case .cancelList: await rest(call) { try await $0.cancel(ListToCancel(request: body)) }
+        case .removeRows: await rest(call) { try await $0.remove(RemovedRows(request: body)) }
         case .sweep: await rest(call) { try await $0.sweep(SweepOrder(request: body)) }
         case .sweepProgress: await rest(call) { try await $0.progress(ofSweep: route.parameter, route.sweeps) }
         case .confirm:

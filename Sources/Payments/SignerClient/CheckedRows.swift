@@ -31,8 +31,14 @@ package struct CheckedRows: Sendable {
         package let exceedsLimit: Bool
         /// Whether it must wait for room in a budget, once it's approved.
         package let waitsForBudget: Bool
-        /// About the recipient.
+        /// The doubt about the recipient, for which it's held.
         package let warning: String?
+        /// Whether it would replace the terms of ``payment``.
+        package let corrects: Bool
+        /// Whether it's held because its list was.
+        package let isListHeld: Bool
+        /// How it was stopped, if the journal has no payment that shows that.
+        package let loggedStop: String?
     }
 
     package let response: CheckedList
@@ -53,7 +59,8 @@ package struct CheckedRows: Sendable {
                     forecast: row.forecast, explanation: row.explanation, payment: row.payment,
                     wasRejected: row.wasRejected || row.listRejected == nil && row.payment?.isRejectedByPerson == true,
                     rejectedBy: row.rejectedBy, listRejected: row.listRejected, exceedsLimit: row.exceedsLimit,
-                    waitsForBudget: row.waitsForBudget, warning: row.warning))
+                    waitsForBudget: row.waitsForBudget, warning: row.warning, corrects: row.corrects,
+                    isListHeld: row.isListHeld, loggedStop: row.loggedStop))
         }
     }
 }

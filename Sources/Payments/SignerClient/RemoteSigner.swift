@@ -65,6 +65,10 @@ package struct RemoteSigner: PaymentService {
 
     package func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement { try await send(.announce, list) }
 
+    package func cancel(_ list: ListToCancel) async throws -> CancelledList { try await send(.cancelList, list) }
+
+    package func remove(_ rows: RemovedRows) async throws -> ListedPayments { try await send(.removeRows, rows) }
+
     package func sweep(_ order: SweepOrder) async throws -> SweepProgress { try await send(.sweep, order) }
 
     package func progress(ofSweep id: String, _ selection: SweepSelection) async throws -> SweepProgress {

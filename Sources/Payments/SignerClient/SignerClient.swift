@@ -16,6 +16,8 @@ package struct ListTerms: Equatable, Sendable {
     package var requiresApprovals: Bool
     /// Whether rows that were rejected with their whole list ask again.
     package var sendsAgain: Bool
+    /// Whether a row replaces the terms of an unsigned payment with its ID.
+    package var corrects = false
 
     package init(name: String? = nil, requiresApprovals: Bool = false, sendsAgain: Bool = false) {
         self.name = name
@@ -168,6 +170,34 @@ package struct SignerClient: Sendable {
         _ = try await signer.announce(list)
     }
 
+    /// Holds rows that their file no longer has.
+    package func remove(_ ids: [String], fromList name: String) async throws {
+        for start in stride(from: 0, to: ids.count, by: ListToCheck.mostRows) {
+            let rows = RemovedRows {
+                $0.list = name
+                $0.ids = Array(ids[start...].prefix(ListToCheck.mostRows))
+            }
+            _ = try await patience.retrying { try await signer.remove(rows) }
+        }
+    }
+
+    /// Cancels these rows, and the others of a list, unless they're signed.
+    ///
+    /// - Returns: a result for each row, and then for the list's other unpaid rows.
+    package func cancel(
+        _ rows: [PaymentList.Row], from sender: String?, andList name: String?, isDryRun: Bool
+    ) async throws -> [CancelledRow] {
+        let list = ListToCancel {
+            $0.list = name
+            $0.from = sender
+            $0.payments = rows.map { .success($0.terms(under: ListTerms())) }
+            $0.isDryRun = isDryRun
+        }
+        let results = try await patience.retrying { try await signer.cancel(list).payments }
+        guard results.count >= rows.count else { throw CommandFailure.unexpectedAnswer }
+        return results
+    }
+
     /// The payment with an id or a transaction's hash.
     package func show(_ identifier: String) async throws -> ReportedPayment {
         try await patience.retrying { try await signer.show(identifier) }
@@ -208,6 +238,7 @@ extension PaymentList.Row {
             $0.list = list.name
             $0.requiresApprovals = list.requiresApprovals
             $0.sendsAgain = list.sendsAgain
+            $0.corrects = list.corrects
         }
     }
 }

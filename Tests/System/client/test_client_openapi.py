@@ -54,24 +54,26 @@ def require_described(document, calls):
             content = resolved(document, operation["requestBody"])["content"]["application/json"]
             # The wallet calls may be described only as objects, since the gateway's document has their fields.
             fields = resolved(document, content["schema"]).get("properties")
-            assert set(body) <= set(fields or ()) or not (fields or path.startswith("/payments")), target
+            assert set(body) <= set(fields or ()) or not (fields or path.startswith(("/payments", "/lists"))), target
         paths.add(path)
     return paths
 
 
 def test_every_call_of_the_python_client_is_described(document, payer, front):
     signer, terms = client.Signer(front.url), TERMS | {
-        "sender": payer.address, "require_approvals": True, "send_again": True}
+        "sender": payer.address, "require_approvals": True, "send_again": True, "correct": True}
     for call in (signer.address, signer.senders, signer.budgets, signer.balances, lambda: signer.check(**terms),
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
                  lambda: signer.cancel("a"), lambda: signer.payments(state="sent", before=9, limit=1),
+                 lambda: signer.cancel_list("May", payments=[TERMS]),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()
-    assert sum(bool(body and body.get("require_approvals") and body["send_again"]) for *_, body in front.calls) == 1
+    assert sum(bool(body and body.get("correct") and body["send_again"] and body["require_approvals"])
+               for *_, body in front.calls) == 1
     assert require_described(document, front.calls) == {
         "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
-        "/payments/{}", "/payments/{}/cancel"}
+        "/payments/{}", "/payments/{}/cancel", "/lists/cancel"}
 
 
 def test_every_call_of_the_typescript_client_is_described(document, typescript, payer, front):
@@ -81,14 +83,15 @@ def test_every_call_of_the_typescript_client_is_described(document, typescript, 
           () => signer.pay(given.terms), () => signer.payment("a"), () => signer.cancel("a"),
           () => signer.payments({ state: "sent", before: 9, limit: 1 }), () => signer.events({ after: "1", limit: 1 }),
           () => signer.sign({ chain: "ethereum", message: "Hello", note: "March", paymentId: "b" }),
+          () => signer.cancelList({ list: "May", payments: [{ id: "c", to: "Ann", amount: "1 ETH" }] }),
           () => signer.provider().request({ method: "eth_accounts" }),
         ]) await failure(call);""", url=front.url,
-                   terms=TERMS | {"from": payer.address, "requireApprovals": True, "sendAgain": True})
-    assert sum(bool(body and body.get("require_approvals") and body["send_again"]) for *_, body in front.calls) == 1
+                   terms=TERMS | {"from": payer.address, "requireApprovals": True, "sendAgain": True, "correct": True})
+    assert sum(bool(body and body.get("correct") and body["send_again"] and body["require_approvals"])
+               for *_, body in front.calls) == 1
     assert require_described(document, front.calls) == {
         "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
-        "/payments/{}",
-        "/payments/{}/cancel"}
+        "/payments/{}", "/payments/{}/cancel", "/lists/cancel"}
 
 
 @pytest.mark.parametrize(("name", "interface"), [("Payment", "Payment"), ("Event", "PaymentEvent")])

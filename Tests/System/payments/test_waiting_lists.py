@@ -41,7 +41,7 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
     payer.gateway.refusals["/reports"] = 404, "not_found"
     assert "reports can't be read" in run(payer, "unfreeze --as bob --yes").stderr
     assert all(words in shown for words in ("unverified", "13 open payments", "Total: 27,066 USD"))
-    for line in "Cancelled .*: rows 3-14", "Too late .*: row 2", "Row 15 is NOT cancelled", "Not submitted .*: row 16":
+    for line in "Cancelled .*: rows 3-14, 16", "Too late .*: row 2", "Row 15 is NOT cancelled":
         assert re.search(f"^{line}", cancelled.stdout, re.MULTILINE), cancelled.stdout
     payer.until("the cancelled rows have left the inbox", lambda: len(office.waiting()) == 1)
     assert [payer.payment(name)["state"] for name in ("row 0", "shared")] == ["cancelled", "waiting"]

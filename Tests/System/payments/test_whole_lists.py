@@ -2,17 +2,19 @@
 # Copyright (c) the renclave authors
 """A list is one thing: it is held, shown, rejected, corrected and sent again as a whole."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
 import random
 import re
+import shutil
 import sqlite3
 
 import pytest
 from approvers import Inbox
 from evm import ETHER
-from instances import find_executables
+from instances import find_executables, wait_until
 from payer import BudgetOffice, Payer
 from people import has_key
 from terminal import run_at_terminal
@@ -79,6 +81,7 @@ def test_a_list_that_a_budget_covers_in_part_is_held_whole_if_its_sender_wants_t
 def test_approvers_see_what_was_paid_and_what_is_still_to_come_apart_from_what_they_sign(clerk):
     clerk.write([40, 50, 60, 70])
     clerk.send("--list May")
+    clerk.payer.node.mine()
     rows = [{"id": f"row {n}", "amount": f"{n / 100} ETH", "chain": "1337"} for n in (70, 80, 90)]
     assert clerk.payer.signer.ask("lists", {"list": "May", "payments": rows})[1] == {"count": 3}
     screen = clerk.sees(r"Paid +2 payments, 0\.90? ETH", r"Waiting +2 payments, 1\.30? ETH",
@@ -176,18 +179,97 @@ def test_send_names_the_open_rows_that_its_file_lacks_and_cancelled_rows_leave_t
     clerk.trial.write("May.csv", "id,to,amount\nrow 101,Ann,1.01 ETH\nrow 9,Nobody,1 ETH\n")
     assert "Nothing was paid, and 3 earlier rows are still open." in clerk.send()
     clerk.write([101, 103])
-    assert re.search(r'1 payment of this list is still open.*\n.*\n.*"row 102"', clerk.send())
-    assert len(clerk.waiting()) == 3
     clerk.at_terminal(("Cancel 1 payment? A cancelled ID can't be paid later. Type yes or no: ", "yes"))
-    assert sorted(clerk.waiting()) == ["row 101", "row 103"] and len(clerk.office.inbox.all()) == 2
+    payer.until("it has left the inbox", lambda: sorted(clerk.waiting()) == ["row 101", "row 103"])
+    assert payer.payment("row 102")["state"] == "cancelled"
 
     clerk.write([101])
-    payer.gateway.refusals |= dict.fromkeys(["/inbox/withdraw", "/rules", "/budgets"], (503, "enclave_unavailable"))
+    down = ["/stops", "/inbox/withdraw", "/rules", "/budgets"]
+    payer.gateway.refusals |= dict.fromkeys(down, (503, "enclave_unavailable"))
     said = clerk.send("--cancel")
-    assert '"row 103"' in said and "leave the inbox once" in said and payer.payment("row 101")["withdrawing"]
+    assert re.search(r'Stopped +2 payments .*: row 2, and "row 103" \(not in the file\)', said), said
+    assert "the audit log doesn't have it yet" in payer.tool("cancel 'row 101' --yes", 1).stderr
     payer.gateway.refusals.clear()
     payer.restart()
-    payer.until("it has left the inbox", lambda: list(clerk.waiting()) == ["row 103"])
+    payer.until("they have left the inbox", lambda: not clerk.waiting())
+    payer.reaches("row 103", "cancelled")
+
+
+def test_a_cancelled_row_stays_cancelled_when_a_backup_is_restored_and_the_file_is_sent_again(clerk):
+    payer = clerk.payer
+    clerk.write([60, 70])
+    clerk.send()
+    payer.stop()
+    backup = payer.state.with_name("backup.sqlite")
+    clerk.run(f"payments backup {backup} --state {payer.state}")
+    payer.start().tool("cancel 'row 70' --yes")
+    payer.stop()
+    shutil.copyfile(backup, payer.journal)
+    clerk.office.load("5 ETH")
+    payer.start()
+    with payer.mining():
+        assert '"row 70" was cancelled' in clerk.send()
+    assert len(payer.gateway.signed) == 1 and not clerk.waiting()
+
+
+def test_cancelling_a_list_covers_the_rows_that_another_send_has_not_submitted_yet(clerk):
+    payer = clerk.payer
+    # During an outage, `send` submits only 32 rows, and waits with the others.
+    payer.gateway.refusals["/sign"] = 503, "busy"
+    clerk.write(range(1, 37))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        paying = pool.submit(clerk.run, f"send --file May.csv --yes --timeout 60 --signer {payer.signer.url}", 1)
+        wait_until("it has submitted all that it may", lambda: payer.payment("row 32").get("state"))
+        assert payer.cancel("row 36")["reason"] == "unknown_payment"
+        too_many = [{"id": f"row {n}", "to": "Ann", "amount": f"{n / 100} ETH"} for n in range(1, 10_002)]
+        assert payer.signer.ask("lists/cancel", {"payments": too_many})[0] == 400
+        clerk.write([*range(1, 35), 99])
+        said = clerk.send("--cancel", 0)
+        payer.gateway.refusals.clear()
+        assert "0 of 36 mined; 36 cancelled" in paying.result()
+    assert re.search(r'Cancelled +37 payments .*: rows 2-36, and "row 35", "row 36" \(not in the file', said), said
+    assert "35 cancelled" in clerk.send() and not payer.gateway.signed
+    assert payer.order("row 99", "0.5 ETH")["state"] == "sent", "it's closed only for its terms"
+
+
+def test_a_rejected_row_of_a_held_list_returns_to_the_approvers_whether_it_is_corrected_or_renamed(clerk):
+    payer = clerk.payer
+    clerk.write([1, 2])
+    clerk.send("--hold")
+    clerk.office.reject(clerk.waiting()["row 2"]["request"])
+    clerk.office.approve(clerk.waiting()["row 1"]["request"])
+    payer.reaches("row 1", "sent")
+    payer.reaches("row 2", "rejected")
+    name = payer.payment("row 1")["list"]
+
+    clerk.trial.write("May.csv", "id,to,amount\nrow 1,Ann,0.01 ETH\nrow 2,Ann,0.2 ETH\n")
+    assert "add --correct" in clerk.send() and not clerk.waiting()
+    shown = clerk.at_terminal(("Correct 1 payment? Type yes to confirm: ", "yes"))
+    assert re.search(r'CORRECTION +row 3: "row 2" was 0\.02 ETH to "Ann".*\s+and becomes 0\.2 ETH', shown), shown
+    assert "0.02 ETH" in json.loads(clerk.waiting()["row 2"]["text"])["note"]
+
+    clerk.write([1, 21])
+    clerk.send()
+    assert clerk.waiting()["row 21"] and payer.payment("row 21")["list"] == name
+    assert payer.order("from a program", "0.01 ETH", list=name)["reason"] == "approval_required"
+    assert len(payer.gateway.signed) == 1
+    assert payer.order("next month", "0.01 ETH", list="June")["state"] == "sent"
+
+
+def test_a_row_that_its_file_has_lost_is_named_and_held_until_it_is_sent_again(clerk):
+    payer = clerk.payer
+    clerk.write([60, 70])
+    clerk.send()
+    clerk.write([60, 170])
+    assert re.search(r'1 payment of this list is still open.*\n.*\n.*"row 70"', clerk.send())
+    payer.until("approvers see only the new row", lambda: list(clerk.waiting()) == ["row 170"])
+    assert payer.payment("row 70")["removed"] and payer.payment("row 70")["list"] == payer.payment("row 170")["list"]
+    clerk.sees(r"Waiting +1 payment, 1\.70? ETH")
+
+    clerk.office.load("5 ETH")
+    clerk.write([60, 70, 170])
+    clerk.send()
+    assert sorted(clerk.waiting()) == ["row 170", "row 70"] and len(payer.gateway.signed) == 1
 
 
 def test_a_caller_withdraws_only_its_own_requests_and_never_a_rejection(clerk):
@@ -218,7 +300,8 @@ def test_a_row_above_the_whole_ceiling_stops_the_list_and_approvers_see_the_rows
     assert re.search('Will wait +rows 4, 5: .* then waits for room in the budget "ceiling"', clerk.send())
     for entry in clerk.waiting().values():
         clerk.office.approve(entry["request"])
-    clerk.sees("Over ceiling +2 payments", "Paid +2 payments")
+    with clerk.payer.mining():
+        clerk.sees("Over ceiling +2 payments", "Paid +2 payments")
 
 
 @pytest.mark.random

@@ -92,7 +92,7 @@ export class Rejected extends RenclaveError {
   override readonly name = "Rejected";
   override readonly nextStep =
     "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they " +
-    "want to ask the approvers again, send the payment with the same ID and a changed note.";
+    "want to ask the approvers again, send the payment with the same ID and a changed note, or correct it.";
 }
 
 /** The enclave is locked or frozen, or lacks valid rules or the grant for their budgets. */
@@ -127,7 +127,8 @@ export class IdConflict extends RenclaveError {
   override readonly name = "IdConflict";
   override readonly nextStep =
     "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace " +
-    "one that is paid, pending or rejected by a person.";
+    "one that is paid, pending or rejected by a person. If a person wants to change a payment that was never " +
+    "signed, correct it under the same ID.";
 }
 
 /** The payment has ended unpaid: it is `failed`, `cancelled` or `replaced`. */

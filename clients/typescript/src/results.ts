@@ -34,6 +34,10 @@ export interface Payment {
   require_approvals?: boolean;
   /** Whether its request must still leave the approvers' inbox. */
   withdrawing?: boolean;
+  /** Whether the signer has stored a stop, such as a cancellation, that the audit log doesn't have yet. */
+  awaits_log?: boolean;
+  /** Whether it was removed from its list. It then waits until it is sent again or cancelled. */
+  removed?: boolean;
   /** Whether it is the signer's own payment: a sweep or its top-up. */
   own?: boolean;
   /** Only on EVM chains. */
@@ -58,8 +62,22 @@ export interface Payment {
   block_time?: string;
   /** The approver's name, if a person has rejected it. */
   rejected_by?: string;
-  /** A caution about the recipient, such as an address that looks like a named one. Only `pay` returns it. */
+  /** The doubt about the recipient for which the payment needs approvals, such as a look-alike address. */
   warning?: string;
+}
+
+/** What has become of a row that was to be cancelled. */
+export interface CancelledRow {
+  /** Only `cancelled` means that it will never be paid. */
+  outcome: "cancelled" | "cancelling" | "awaits_log" | "too_late" | "unsigned" | "invalid";
+  id?: string;
+  /** Why it is `invalid`. */
+  error?: { reason: string; error: string };
+  amount?: string;
+  chain?: string;
+  from?: string;
+  /** Absent if the signer hasn't received it. */
+  payment?: Payment;
 }
 
 /** The `type` of the event after which you must send all unfinished payments again, with the same IDs. */
@@ -123,8 +141,10 @@ export interface Forecast {
   /** Absent if the payment with this id is already signed or cancelled. */
   forecast?: "permitted" | "approval_required" | "not_permitted" | "over_budget" | "no_grant" | "fee_too_high";
   explanation?: string;
-  /** A caution about the recipient, such as an address that looks like a named one. */
+  /** The doubt about the recipient for which the payment needs approvals, such as a look-alike address. */
   warning?: string;
+  /** With `correct`: whether it would replace the terms of `payment`. */
+  corrects?: boolean;
   /** Whether a person has rejected this ID. Then only new approvals can pay it, whatever `forecast` says. */
   rejected?: boolean;
   rejected_by?: string;

@@ -8,12 +8,14 @@ import {
 } from "./errors.js";
 import { isObject, requireId, requireKnown, requireNoMore } from "./options.js";
 import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
-import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
+import type {
+  Balance, Budget, CancelledRow, EventPage, Forecast, Payment, PaymentEvent, Signed, State,
+} from "./results.js";
 import { environment } from "./runtime.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
-import { checked, type PaymentTerms, TERMS } from "./terms.js";
+import { checked, type ListToCancel, type PaymentTerms, TERMS } from "./terms.js";
 
-export type { PaymentTerms };
+export type { ListToCancel, PaymentTerms };
 
 export interface SignerOptions {
   /** The name of one of the signer's wallets. Default: its first one for the chain. */
@@ -176,6 +178,16 @@ export class Signer {
   async cancel(id: string, ...extra: unknown[]): Promise<Payment> {
     requireNoMore(extra, "cancel");
     return this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
+  }
+
+  /** Cancel unsigned payments. Only the outcome `cancelled` is final, so repeat the call for the others. */
+  cancelList(what: ListToCancel): Promise<CancelledRow[]>;
+  async cancelList(what: ListToCancel, ...extra: unknown[]): Promise<CancelledRow[]> {
+    requireKnown(what, "cancelList", ["list", "payments", "from"]);
+    requireNoMore(extra, "cancelList");
+    const body = { ...what, from: await this.#sender({ from: what.from, chain: what.payments?.[0]?.chain }) };
+    const response = this.#connection.call<{ payments: CancelledRow[] }>("lists/cancel", { body, expect: "payments" });
+    return (await response).payments;
   }
 
   /** Tell what `pay` would do, and pay nothing. It throws what is wrong with the terms, the id or the journal. */

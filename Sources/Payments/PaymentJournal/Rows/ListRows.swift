@@ -7,8 +7,8 @@ import PaymentEngine
 package import SignerAPI
 import TextFormats
 
-// A list's rows are the payments with its caller and its name. The table `lists` has what no row can tell: the rows
-// that are still to come, and a rejection of the whole list.
+// A list's rows are the payments with its caller and its name. The table `lists` has what holds for all of it: the rows
+// that are still to come, whether it was held, and its last rejection.
 
 /// What a summary needs of one row of a list.
 package struct ListRow: Sendable {
@@ -43,22 +43,47 @@ extension Records {
             """, [list.caller, list.name, rejection.time, rejection.name.withoutNulls, rejection.reason.withoutNulls])
     }
 
-    static func query(ofRejectedList name: String, caller: String) -> Statement {
+    /// From now on, each new row of the list needs approvals.
+    package func hold(list name: String, caller: String) throws {
+        try database.queue(
+            """
+            INSERT INTO lists (caller, name, is_held) VALUES (?, ?, ?3)
+            ON CONFLICT (caller, name) DO UPDATE SET is_held = ?3
+            """, [caller, name, true])
+    }
+
+    /// Finds the list only if it was rejected or held.
+    static func query(ofStoppedList name: String, caller: String) -> Statement {
         let sql = """
-            SELECT rejected_ms, rejected_by, rejection_reason FROM lists
-            WHERE caller = ? AND name = ? AND rejected_ms IS NOT NULL
+            SELECT rejected_ms, rejected_by, rejection_reason, is_held FROM lists
+            WHERE caller = ? AND name = ? AND (rejected_ms IS NOT NULL OR is_held)
             """
         return Statement(sql, [caller, name])
     }
 
     /// nil if no one has rejected the whole list.
     package func rejection(ofList name: String, caller: String) throws -> ListRejection? {
-        try database.run(Self.query(ofRejectedList: name, caller: caller)).first.map {
-            try ListRejection(name: $0["rejected_by"], reason: $0["rejection_reason"], at: $0["rejected_ms"])
-        }
+        guard let row = try database.run(Self.query(ofStoppedList: name, caller: caller)).first,
+            let time = try row["rejected_ms"] as Moment?
+        else { return nil }
+        return try ListRejection(name: row["rejected_by"], reason: row["rejection_reason"], at: time)
     }
 
-    /// Those that the journal has, and then those that are only announced.
+    /// Whether its sender has ever held one of its rows for approval.
+    package func isHeld(list name: String, caller: String) throws -> Bool {
+        guard let row = try database.run(Self.query(ofStoppedList: name, caller: caller)).first else { return false }
+        return try row["is_held"] as Bool? == true
+    }
+
+    /// The payments of a list that aren't mined, the oldest first.
+    package func unpaidReports(ofList name: String, caller: String) throws -> [PaymentReport] {
+        let found: [JournalEntry<UnreadChain>] = try entries(
+            "INDEXED BY payments_of_list WHERE list = ? AND caller = ? AND state <> 'mined'", name, caller)
+        return try found.map { try report(on: $0, caller: caller) }
+    }
+
+    /// Those that the journal has, and then those that are only announced. A row that has left its file is left
+    /// out.
     package func rows(ofList name: String, caller: String) throws -> [ListRow] {
         let sql = """
             SELECT id, state, phase, reason, request, amount, chain_id
@@ -66,7 +91,7 @@ extension Records {
             WHERE list = ? AND caller = ?
             """
         let found = try database.run(sql, [name, caller])
-        let rows = try found.map { row in
+        let rows = try found.filter { try $0["reason"] as String? != ReportedPayment.removedReason }.map { row in
             let chain: String = try row["chain_id"]
             return try ListRow(
                 state: row["phase"] as String == "cancelled" ? .cancelled : row["state"] as StateName,
@@ -80,7 +105,8 @@ extension Records {
             }
     }
 
-    private func announcedRows(ofList name: String, caller: String) throws -> [AnnouncedRow] {
+    /// Those of the last announcement, whether or not they have arrived since.
+    package func announcedRows(ofList name: String, caller: String) throws -> [AnnouncedRow] {
         let rows = try database.run("SELECT announced FROM lists WHERE caller = ? AND name = ?", [caller, name])
         guard let row = rows.first, let text = try row["announced"] as String? else { return [] }
         guard let list = try? AnnouncedList(response: Array(text.utf8)) else {

@@ -19,7 +19,21 @@ struct PaymentCalls: PaymentService {
     let terms: PaymentTerms
     let sweeps = SweepJobs()
 
-    func pay(_ order: PaymentOrder) async throws -> ReportedPayment { try await terms.submit(order).reported }
+    /// A list counts as held only once a held payment is accepted, so a hold that no rule can serve holds nothing.
+    func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
+        let payment = try await terms.submit(order).reported
+        if order.terms.requiresApprovals, payment.requiresApprovals, payment.isOpen, let list = payment.list {
+            try await hold(list)
+        }
+        return payment
+    }
+
+    private func hold(_ list: String) async throws {
+        let (journal, caller) = (payments.journal, payments.caller)
+        guard try await !journal.read({ try $0.isHeld(list: list, caller: caller) }) else { return }
+        try await journal.write { try $0.hold(list: list, caller: caller) }
+        journal.unusedIDs.removeAll()
+    }
 
     func list(_ selection: PaymentSelection) async throws -> ListedPayments {
         try await payments.journal.read { try $0.list(selection, caller: payments.caller) }
@@ -39,6 +53,14 @@ struct PaymentCalls: PaymentService {
         try await payments.journal.write { try $0.announce(list, caller: payments.caller) }
         return StoredAnnouncement { $0.count = Int64(list.payments.count) }
     }
+
+    /// A row that only the audit log shows as signed must not be reported as cancelled.
+    func cancel(_ list: ListToCancel) async throws -> CancelledList {
+        _ = await payments.readings.firstReport(in: payments.journal.term)
+        return try await ListStops(terms: terms).cancel(list)
+    }
+
+    func remove(_ rows: RemovedRows) async throws -> ListedPayments { try await ListStops(terms: terms).remove(rows) }
 
     func sweep(_ order: SweepOrder) async throws -> SweepProgress { try await sweeps.start(order, terms) }
 
@@ -147,6 +169,14 @@ struct OwnSigner: PaymentService {
 
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
         try await make(.announce) { try await calls.announce(list) }
+    }
+
+    func cancel(_ list: ListToCancel) async throws -> CancelledList {
+        try await make(.cancelList) { try await calls.cancel(list) }
+    }
+
+    func remove(_ rows: RemovedRows) async throws -> ListedPayments {
+        try await make(.removeRows) { try await calls.remove(rows) }
     }
 
     func sweep(_ order: SweepOrder) async throws -> SweepProgress {

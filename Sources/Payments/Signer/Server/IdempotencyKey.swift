@@ -46,7 +46,7 @@ struct IdempotencyKey: Sendable {
             let signing = methods.compactMap { EthereumMethods.SigningMethod(rawValue: $0) }
             guard signing.allSatisfy({ $0 == .sign || $0 == .personalSign }) else { throw Self.notForSignatures }
         case .list, .show, .cancel, .check, .announce, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck,
-            .ready, .metrics, .budgets, .balances, .events, .openAPI, .sweep, .sweepProgress:
+            .ready, .metrics, .budgets, .balances, .events, .openAPI, .sweep, .sweepProgress, .cancelList, .removeRows:
             // Repeating these pays nothing twice.
             break
         }

@@ -55,6 +55,7 @@ extension SignerCall {
         switch self {
         case .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI, .publicKeys: true
         case .pay, .list, .show, .cancel, .check, .announce, .sweep, .sweepProgress, .confirm, .recover: true
+        case .cancelList, .removeRows: true
         case .wallet(.address), .wallet(.account), .wallet(.create): true
         // `EthereumMethods` refuses each method that returns a signature.
         case .rpc: true

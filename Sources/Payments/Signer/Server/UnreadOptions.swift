@@ -47,7 +47,8 @@ enum UnreadOptions {
             throw RequestError(
                 .unknownField, message: "This call can't filter by \(filter.name).",
                 hint: "remove the query parameter, and filter the response")
-        case .rpc, .pay, .cancel, .check, .announce, .sweep, .confirm, .recover, .wallet, .signBatch, .signBytes:
+        case .rpc, .pay, .cancel, .check, .announce, .cancelList, .removeRows, .sweep, .confirm, .recover, .wallet,
+            .signBatch, .signBytes:
             guard parameters(in: query).allSatisfy({ isHarmless($0.name, $0.value) }) else {
                 throw RequestError(
                     .unknownField, message: "This call doesn't accept query parameters. Nothing was done.", hint: hint)

@@ -24,20 +24,33 @@ struct ListCheck: Sendable {
         let place: Int
         let named: NamedTransfer
         let resolved: any ResolvedTransfer
+        let payer: Payer
+        /// About its recipient.
+        var doubt: String?
+    }
+
+    /// What the sender should know about a row, beside its forecast.
+    private struct Background {
+        let corrects: Bool
+        let isListHeld: Bool
+        let isHeldByLog: Bool
     }
 
     /// What the journal knows of a row.
     private indirect enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
-        case toPay(Payable, earlier: ReportedPayment?, Review)
+        case toPay(Payable, earlier: ReportedPayment?, Review, Background)
+        /// It was cancelled before the journal had a payment for it.
+        case cancelled(Payable)
         /// A person has rejected it, and the row doesn't ask again.
         case rejected(Payable, earlier: ReportedPayment?, Rejection)
         /// It is signed or cancelled, so a request changes nothing.
         case settled(PaymentSummary, AccountRow, ReportedPayment)
     }
 
-    private static let rowsPerRoundTrip = 250
+    /// How many rows one round trip to the journal looks up.
+    static let rowsPerRoundTrip = 250
 
     let terms: PaymentTerms
     let rules: SigningRules
@@ -49,12 +62,12 @@ struct ListCheck: Sendable {
 
     func answer(for written: [Result<WrittenPayment, SignerError>], askingNode: Bool) async throws -> CheckedList {
         var parts: [Int: ChainPart] = [:]
-        let rows = try await rows(written, resolved: resolve(written, into: &parts))
+        let rows = try await rows(written, resolved: addingDoubts(to: resolve(written, into: &parts)))
         if parts.isEmpty {
             let chosen = try choice.defaultChoice(from: sender)
             parts[chosen.place] = ChainPart(payments.chains[chosen.place], chosen)
         }
-        for case .toPay(let payable, let earlier, _) in rows {
+        for case .toPay(let payable, let earlier, _, _) in rows {
             try await parts[payable.place]?.add(payable, isNew: earlier == nil)
         }
         let holder = rules.budgets.isEmpty ? nil : try await terms.rules.runs().holder
@@ -62,7 +75,7 @@ struct ListCheck: Sendable {
         var list = CheckedList()
         list.rulesVersion = Int64(clamping: rules.version)
         list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
-        for case (let place, .toPay(let payable, _, _)) in rows.enumerated() where askingNode {
+        for case (let place, .toPay(let payable, _, _, _)) in rows.enumerated() where askingNode {
             guard let objection = try await payable.resolved.objection() else { continue }
             list.payments[place].forecast = SignerError.Cause.nodeRefused.rawValue
             list.payments[place].explanation = objection.sentence
@@ -105,10 +118,24 @@ struct ListCheck: Sendable {
         for (place, rows) in named {
             guard let part = parts[place] else { continue }
             for (each, result) in zip(rows, try await part.resolve(rows.map(\.transfer))) {
-                results[each.row] = result.map { Payable(place: place, named: each.transfer, resolved: $0) }
+                results[each.row] = result.map {
+                    Payable(place: place, named: each.transfer, resolved: $0, payer: part.payer)
+                }
             }
         }
         return results
+    }
+
+    private func addingDoubts(to rows: [Result<Payable, SignerError>]) async throws -> [Result<Payable, SignerError>] {
+        let named = rows.compactMap { try? $0.get().named }
+        var doubts = try await terms.doubts.doubts(about: named.map { ($0.recipient, $0.chain) }, under: rules)[...]
+        return rows.map { row in
+            row.map { payable in
+                var payable = payable
+                payable.doubt = doubts.removeFirst()
+                return payable
+            }
+        }
     }
 
     // MARK: The journal
@@ -166,18 +193,16 @@ struct ListCheck: Sendable {
             guard let earlier = try others(payable.resolved.effect).first(like: written.id.text) else {
                 return try unsignedRow(written, payable, after: nil, isList: isList, in: records)
             }
-            throw SignerError(
-                .idConflict,
-                "The journal already has the same payment under the similar ID \(earlier.quoted). A "
-                    + "spreadsheet may have changed the ID.",
-                hint: "delete the row, or restore the original ID and format its column as text; if this is a "
-                    + "different payment, give it a clearly different ID")
+            throw SignerError.similarID(earlier)
         }
         do {
-            let (payable, payer) = (try resolved.get(), try choice.choose(for: written, from: sender).payer)
-            if let conflict = report.conflict(withEffect: payable.resolved.effect, from: payer, on: payable.named.chain)
-            {
-                throw conflict
+            let payable = try resolved.get()
+            let (payer, chain) = (payable.payer, payable.named.chain)
+            if let conflict = report.conflict(withEffect: payable.resolved.effect, from: payer, on: chain) {
+                guard written.review.corrects, report.isFrom(payer, on: chain), report.payment.canBeCorrected else {
+                    throw conflict
+                }
+                return try unsignedRow(written, payable, after: report, isList: isList, in: records)
             }
             // A payment with an unknown outcome is never signed again, so it must not count against the balance.
             let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
@@ -193,21 +218,34 @@ struct ListCheck: Sendable {
     private func unsignedRow(
         _ written: WrittenPayment, _ payable: Payable, after report: PaymentReport?, isList: Bool, in records: Records
     ) throws -> Row {
-        let terms = try records.completing(
-            written.review, of: written.id, inList: written.list, caller: payments.caller)
+        let (effect, caller) = (payable.resolved.effect, payments.caller)
+        var terms = try records.completing(
+            written.review, of: written.id, inList: written.list, caller: caller,
+            payer: AccountName(chain: payable.named.chain, address: payable.payer.address).payer)
+        terms.doubt = payable.doubt
+        if let conflict = terms.conflict(withEffect: effect) { throw conflict }
+        if report == nil, terms.recovered?.cancels(effect) == true { return .cancelled(payable) }
         let order = Order<UnreadChain>(
-            note: written.note, transfer: [], effect: [], summary: PaymentSummary(), continues: true, review: terms)
+            note: written.note, transfer: [], effect: effect, summary: payable.named.summary, continues: true,
+            review: terms)
         let now = payments.clock.now
         var payment =
             report?.payment
             ?? Payment(
-                key: 0, id: nil, effect: [], created: now, summary: order.summary,
+                key: 0, id: nil, effect: effect, created: now, summary: order.summary,
                 phase: .waiting(nil, continues: false), since: now)
         if let recovered = terms.recovered { payment.review.merge(recovered: recovered) }
+        let background = Background(
+            corrects: payment.effect != effect,
+            isListHeld: try written.list.map { try records.isHeld(list: $0, caller: caller) } == true && report == nil,
+            isHeldByLog: report == nil && payment.review.requiresApprovals)
+        guard !background.corrects else {
+            return .toPay(payable, earlier: report?.reported, payment.corrected(by: order).review, background)
+        }
         let rejection =
             isList ? payment.review.rejectionOfRow(sendsAgain: terms.sendsAgain) : payment.rejection(repeatedBy: order)
         guard let rejection, !payment.continues(as: payments.caller) else {
-            return .toPay(payable, earlier: report?.reported, payment.accepting(order).review)
+            return .toPay(payable, earlier: report?.reported, payment.accepting(order).review, background)
         }
         return .rejected(payable, earlier: report?.reported, rejection)
     }
@@ -219,7 +257,7 @@ struct ListCheck: Sendable {
         of rows: [Row], _ parts: [Int: ChainPart], _ forecast: inout RulesForecast
     ) throws -> [RulesForecast.Outcome?] {
         let submitted = try rows.map { row -> RulesForecast.Outcome? in
-            guard case .toPay(let payable, _, let review) = row, let part = parts[payable.place] else { return nil }
+            guard case .toPay(let payable, _, let review, _) = row, let part = parts[payable.place] else { return nil }
             return forecast.submit(try part.use(of: payable), by: payments.caller, after: review)
         }
         return submitted.map { $0.map { forecast.approve($0) } }
@@ -238,8 +276,12 @@ struct ListCheck: Sendable {
             checked.rejectedBy = rejection.name
             checked.listRejected = rejection.listTime?.milliseconds
             checked.explanation = rejection.sentence
+            checked.loggedStop = earlier == nil ? CheckedRow.held : nil
             checked.payment = earlier
-        case .toPay(let payable, let earlier, let review):
+        case .cancelled(let payable):
+            checked.describe(payable.named.summary, on: payable.named.chain, from: payable.payer.address)
+            checked.loggedStop = CheckedRow.cancelled
+        case .toPay(let payable, let earlier, let review, let background):
             let (named, part) = (payable.named, parts[payable.place])
             checked.describe(named.summary, on: named.chain, from: part?.payer.address)
             checked.wasRejected = review.wasRejectedAlone
@@ -251,9 +293,24 @@ struct ListCheck: Sendable {
             checked.exceedsLimit = outcome?.exceedsLimit == true
             checked.explanation = outcome?.explanation
             checked.payment = earlier
-            checked.warning = named.warning
+            checked.warning = review.doubt
+            checked.corrects = background.corrects
+            checked.isListHeld = background.isListHeld
+            checked.loggedStop = background.isHeldByLog ? CheckedRow.held : nil
         }
         return checked
+    }
+}
+
+extension SignerError {
+    /// For a new ID that resembles the ID of the same payment.
+    static func similarID(_ earlier: String) -> SignerError {
+        SignerError(
+            .idConflict,
+            "The journal already has the same payment under the similar ID \(earlier.quoted). A "
+                + "spreadsheet may have changed the ID.",
+            hint: "delete the row, or restore the original ID and format its column as text; if this is a "
+                + "different payment, give it a clearly different ID")
     }
 }
 

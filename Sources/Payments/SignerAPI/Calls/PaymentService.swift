@@ -15,6 +15,10 @@ package protocol PaymentService: Sendable {
     func check(_ list: ListToCheck) async throws -> CheckedList
     /// Records which rows of a list are still to come.
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement
+    /// Signs nothing, so a row that is already signed stays as it is.
+    func cancel(_ list: ListToCancel) async throws -> CancelledList
+    /// Holds waiting rows, and takes them out of what approvers see of their list.
+    func remove(_ rows: RemovedRows) async throws -> ListedPayments
     /// Starts a job that sweeps deposits. While that runs, the same order gets the same job.
     func sweep(_ order: SweepOrder) async throws -> SweepProgress
     /// Doesn't wait for news.

@@ -21,16 +21,18 @@ package enum SignerRole: String, CaseIterable, Sendable {
 
 /// The calls of the signer's API. The server routes by their declarations, and the tool's client calls by them.
 package enum SignerCall: CaseIterable, Equatable, Sendable {
-    case pay, list, show, cancel, check, announce, sweep, sweepProgress, confirm, recover, balances, events, budgets
+    case pay, list, show, cancel, check, announce, cancelList, removeRows
+    case sweep, sweepProgress, confirm, recover, balances, events, budgets
     /// A call of the gateway, to which the signer adds the wallet and the caller's signature.
     case wallet(WalletRequest.Call)
     case signBatch, rpc, publicKeys, signBytes, upcheck, healthcheck, ready, metrics, openAPI
 
     /// `namedAddress` is missing, because it would give the addresses of wallets that the signer does not serve.
     package static let allCases: [Self] = [
-        .list, .pay, .show, .cancel, .check, .announce, .sweep, .sweepProgress, .confirm, .recover, .balances, .events,
-        .budgets, .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account), .wallet(.create), .wallet(.export),
-        .rpc, .publicKeys, .signBytes, .upcheck, .healthcheck, .ready, .metrics, .openAPI,
+        .list, .pay, .show, .cancel, .check, .announce, .cancelList, .removeRows, .sweep, .sweepProgress, .confirm,
+        .recover, .balances, .events, .budgets, .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account),
+        .wallet(.create), .wallet(.export), .rpc, .publicKeys, .signBytes, .upcheck, .healthcheck, .ready, .metrics,
+        .openAPI,
     ]
 
     /// The body of a request or a response.
@@ -77,10 +79,9 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
             Self.post(
                 "/payments/check", "check", "Check a list of payments without paying anything.", SignerRole.allCases,
                 .object(ListToCheck.self), .object(CheckedList.self))
-        case .announce:
-            Self.post(
-                "/lists", "announce", "Tell approvers which rows of a list are still to come. This pays nothing.",
-                [.pay], .object(AnnouncedList.self), .object(StoredAnnouncement.self))
+        case .announce: Self.announcement
+        case .cancelList: Self.cancellationOfList
+        case .removeRows: Self.removalOfRows
         case .sweep: Self.startOfSweep
         case .sweepProgress: Self.progressOfSweep
         case .confirm:
@@ -126,6 +127,24 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
     private static let texts = Body.foreign { List(Text()).schema(.answer) }
     private static let budgetStatus = Body.foreign {
         Fields((BudgetCalls.show.answer.outerFields?.all ?? []).filter { $0.name != "runs" }).schema(.answer)
+    }
+
+    private static var announcement: Declaration {
+        post(
+            "/lists", "announce", "Tell approvers which rows of a list are still to come. This pays nothing.", [.pay],
+            .object(AnnouncedList.self), .object(StoredAnnouncement.self))
+    }
+
+    private static var cancellationOfList: Declaration {
+        post(
+            "/lists/cancel", "cancel_list", "Cancel a list's unsigned rows, even those that haven't arrived yet.",
+            [.pay, .repair], .object(ListToCancel.self), .object(CancelledList.self))
+    }
+
+    private static var removalOfRows: Declaration {
+        post(
+            "/lists/remove", "remove_rows", "Hold rows that have left a list, until they're sent again or cancelled.",
+            [.pay], .object(RemovedRows.self), .object(ListedPayments.self))
     }
 
     private static var startOfSweep: Declaration {

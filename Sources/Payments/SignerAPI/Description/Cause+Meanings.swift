@@ -13,7 +13,9 @@ extension SignerError.Cause {
         case .nodeUnavailable: "The node failed. The status is 429 if it's rate limiting."
         case .nodeRefused: "The node refused the call."
         case .outcomeUnknown: "The payment may have been made."
-        case .idConflict: "The ID belongs to another payment or transaction."
+        case .idConflict:
+            "The ID belongs to another payment or transaction. An unsigned one can be "
+                + "[corrected](../guides/payment-lists.md#correct-a-payment)."
         case .equalTransfer: "A transfer [without an ID](json-rpc.md#without-an-id) equals a recent one."
         case .needsConfirmation, .insufficientFunds:
             "[A person must act](../guides/payment-problems.md). The status is 503 if it's temporary."

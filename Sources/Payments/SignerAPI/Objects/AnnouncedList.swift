@@ -8,11 +8,17 @@ package struct AnnouncedRow: APIObject {
     package var id = ""
     package var amount = ""
     package var chain = ""
+    package var to: String?
+    package var from: String?
 
     package static let members: [Member<Self>] = [
         Member(\.id, "id", Forms.term, "The payment ID."),
         Member(\.amount, "amount", Forms.term, "The amount, with its symbol."),
         Member(\.chain, "chain", Forms.term, "The chain's name, or its ID if it has no name."),
+        Member(
+            \.to, "to", Forms.term.optional,
+            "The recipient. Without it, cancelling the list can't cover this row before it's submitted."),
+        Member(\.from, "from", Text().optional, PaymentOrder.senderSummary),
     ]
 
     package init() {}

@@ -59,6 +59,9 @@ package struct CheckedRow: APIObject {
     package var explanation: String?
     package var payment: ReportedPayment?
     package var warning: String?
+    package var corrects = false
+    package var isListHeld = false
+    package var loggedStop: String?
 
     package static let members: [Member<Self>] = [
         Member(
@@ -94,13 +97,25 @@ package struct CheckedRow: APIObject {
             "The payment that the journal already has under this ID."),
         Member(
             \.warning, "warning", Text().optional,
-            "When a payment is submitted or checked: the recipient resembles an address in the rules."),
+            "The doubt about the recipient for which the payment needs approvals."),
+        Member(
+            \.corrects, "corrects", TrueOrAbsent(),
+            "With `correct`: true if the row would replace the terms that `payment` shows."),
+        Member(\.isListHeld, "list_held", TrueOrAbsent(), "True if it's held because its list was held earlier."),
+        Member(
+            \.loggedStop, "stopped", Forms.word([cancelled, held]).optional,
+            "Set if the journal doesn't have the payment, but it was stopped before, as the audit log shows."),
     ]
 
     package init() {}
 
     /// The forecast for a row that would be signed at once. The others are reasons of errors.
     package static let permitted = "permitted"
+
+    /// A value of `stopped`.
+    package static let cancelled = "cancelled"
+    /// The other value of `stopped`.
+    package static let held = "held"
 
     private static let forecasts =
         [permitted] + [Reason.approvalRequired, .notPermitted, .overBudget, .noGrant].map(\.rawValue)

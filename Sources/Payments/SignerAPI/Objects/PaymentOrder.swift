@@ -14,6 +14,7 @@ package struct OrderTerms: APIObject {
     package var list: String?
     package var requiresApprovals = false
     package var sendsAgain = false
+    package var corrects = false
 
     /// The signer compares this field with an `Idempotency-Key` before it reads the others.
     package static let idField = "id"
@@ -35,7 +36,8 @@ package struct OrderTerms: APIObject {
                 + "the signer's chains."),
         Member(
             \.list, "list", Text().optional,
-            "A name of 1 to 128 bytes. People approve the payments with the same name together."),
+            "A name of 1 to 128 bytes. People approve the payments with the same name together. Once one of them has "
+                + "`require_approvals`, the later ones are held too."),
         Member(
             \.requiresApprovals, "require_approvals", TrueOrAbsent(),
             "Hold the payment until people approve it, even if a budget would pay it. A repeat can add this while the "
@@ -43,6 +45,10 @@ package struct OrderTerms: APIObject {
         Member(
             \.sendsAgain, "send_again", TrueOrAbsent(),
             "If the payment was rejected with its whole list, ask for approval again."),
+        Member(
+            \.corrects, "correct", TrueOrAbsent(),
+            "If this ID has another recipient or amount and was never signed, replace them. The new terms always need "
+                + "approval."),
     ]
 
     package init() {}
@@ -64,7 +70,7 @@ package struct PaymentOrder: APIObject {
                 "Which of your own wallets has the recipient address, for rules with `to_wallets` or `to_seed_types`."),
         ]
 
-    fileprivate static let senderSummary =
+    static let senderSummary =
         "The address to pay from. Defaults to the signer's first address on the chain."
 
     private static var ownWallet: Custom<OwnWallet> {
@@ -90,20 +96,22 @@ package struct ListToCheck: APIObject {
 
     package static let members: [Member<Self>] = [
         Member(\.from, "from", Text().optional, PaymentOrder.senderSummary),
-        Member(\.payments, "payments", List(row, 0...mostRows), "The payments to check."),
+        Member(\.payments, "payments", List(OrderTerms.row, 0...mostRows), "The payments to check."),
         Member(
             \.asksNode, "ask_node", TrueOrAbsent(),
             "Ask the node about each payment that is still to pay. That takes at least one call for each."),
     ]
 
+    package init() {}
+}
+
+extension OrderTerms {
     /// Read on its own, a row gets the errors that `POST payments` would give.
-    private static var row: Custom<Result<OrderTerms, RequestError>> {
+    static var row: Custom<Result<OrderTerms, RequestError>> {
         Custom("an object", OrderTerms.schema, nested: OrderTerms.fields) { node in
             Result { () throws(RequestError) in try OrderTerms(request: node.written) }
         } write: { row in
             (try? row.get().written) ?? .null
         }
     }
-
-    package init() {}
 }

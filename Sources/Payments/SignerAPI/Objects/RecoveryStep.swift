@@ -48,6 +48,7 @@ package struct RecoveryProgress: APIObject {
     package var obstacles: [SignerRefusal] = []
     package var term = ""
     package var bookmark = WrittenJSON.null
+    package var caller: String?
 
     package static let members: [Member<Self>] = [
         Member(\.accounts, "accounts", List(Nested<RecoveredAccount>()), "One entry for each address on each chain."),
@@ -63,6 +64,7 @@ package struct RecoveryProgress: APIObject {
         Member(
             \.bookmark, "bookmark", Forms.written("an object", ["type": "object"]),
             "The journal's place in the audit log, from which a recovery reads."),
+        Member(\.caller, "caller", Text().optional, "The signer's caller."),
     ]
 
     package init() {}
@@ -130,6 +132,9 @@ package struct RecoveredRequest: APIObject, Equatable {
     package var rejectedBy: String?
     package var rejectionReason: String?
     package var time: Int64?
+    package var payer: String?
+    package var kind: String?
+    package var terms: String?
 
     package static let members: [Member<Self>] = [
         Member(\.id, "id", Text(), "The payment ID."),
@@ -138,6 +143,11 @@ package struct RecoveredRequest: APIObject, Equatable {
         Member(\.rejectedBy, "rejected_by", Text().optional, "Who rejected it, if a person did."),
         Member(\.rejectionReason, "rejection_reason", Text().optional, "The reason that they gave."),
         Member(\.time, "time_ms", Forms.count.optional, "When it was logged, in milliseconds since 1970."),
+        Member(\.payer, "payer", Text().optional, "The paying account: its network, any chain ID, and its address."),
+        Member(
+            \.kind, "kind", Text().optional,
+            "The kind of a stop, or `signature` if the caller had the ID signed for another address."),
+        Member(\.terms, "terms", Text().optional, "The digest of a stop's terms, in hexadecimal."),
     ]
 
     package init() {}

@@ -37,6 +37,8 @@ package struct ReportedPayment: APIObject {
     package var listRejected: Int64?
     package var requiresApprovals = false
     package var isWithdrawing = false
+    package var awaitsLog = false
+    package var isRemoved = false
     package var isOwn = false
     package var warning: String?
     /// Why a node has refused it. The API doesn't have this, so only a signer in the same process reports it.
@@ -69,7 +71,8 @@ package struct ReportedPayment: APIObject {
         Member(\.goesOn, "goes_on", TrueOrAbsent(), "True if the payment is waiting and will continue automatically."),
         Member(\.inboxRequest, "request", Text().optional, "The ID of the payment's request in the approvers' inbox."),
         Member(
-            \.reason, "reason", Text().optional, "Why the payment hasn't been signed: an error reason, or `expired`."),
+            \.reason, "reason", Text().optional,
+            "Why the payment hasn't been signed: an error reason, `expired` or `row_missing`."),
         Member(\.explanation, "explanation", Text().optional, "A human-readable description of the state."),
         Member(\.created, "created", Forms.time, "When the signer received the payment."),
         Member(
@@ -87,10 +90,16 @@ package struct ReportedPayment: APIObject {
         Member(
             \.requiresApprovals, "require_approvals", TrueOrAbsent(), "True if its sender has held it for approval."),
         Member(\.isWithdrawing, "withdrawing", TrueOrAbsent(), "True until its request has left the approvers' inbox."),
+        Member(
+            \.awaitsLog, "awaits_log", TrueOrAbsent(),
+            "True while the journal has a stop, such as a cancellation, that the audit log doesn't have yet."),
+        Member(
+            \.isRemoved, "removed", TrueOrAbsent(),
+            "True if it was removed from its list. It waits until it's sent again or cancelled."),
         Member(\.isOwn, "own", TrueOrAbsent(), "True for the signer's own payments: sweeps and their top-ups."),
         Member(
             \.warning, "warning", Text().optional,
-            "When a payment is submitted or checked: the recipient resembles an address in the rules."),
+            "The doubt about the recipient for which the payment needs approvals."),
     ]
 
     package init() {}
@@ -99,6 +108,9 @@ package struct ReportedPayment: APIObject {
 extension ReportedPayment {
     /// The `reason` of a payment whose transactions keep expiring.
     package static let expiredReason = "expired"
+
+    /// The `reason` of a payment that was removed from its list.
+    package static let removedReason = "row_missing"
 
     /// nil for a chain that this release doesn't know.
     package var chain: ChainName? { ChainName(chainID) }

@@ -24,15 +24,15 @@ from .errors import (
     UnknownCursor,
     UnknownPayment,
 )
-from .results import JOURNAL_RESTORED, Balance, Budget, Event, EventPage, Forecast, Payment, Signed
+from .results import JOURNAL_RESTORED, Balance, Budget, CancelledRow, Event, EventPage, Forecast, Payment, Signed
 from .signer import Signer
 from .webhook import InvalidWebhook, verify_webhook
 
 __all__ = [
     "JOURNAL_RESTORED",
-    "ApprovalRequired", "Balance", "Budget", "CannotCancel", "Event", "EventPage", "Forecast", "ForgedAnswer",
-    "IdConflict", "InsufficientFunds", "InvalidRequest", "InvalidWebhook", "NodeRefused", "NotAuthorized",
-    "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed", "Rejected",
-    "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending", "Unavailable", "UnknownCursor",
+    "ApprovalRequired", "Balance", "Budget", "CancelledRow", "CannotCancel", "Event", "EventPage", "Forecast",
+    "ForgedAnswer", "IdConflict", "InsufficientFunds", "InvalidRequest", "InvalidWebhook", "NodeRefused",
+    "NotAuthorized", "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed",
+    "Rejected", "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending", "Unavailable", "UnknownCursor",
     "UnknownPayment", "verify_webhook",
 ]

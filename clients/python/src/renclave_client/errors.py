@@ -97,7 +97,7 @@ class Rejected(RenclaveError):
 
     next_step = (
         "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they "
-        "want to ask the approvers again, send the payment with the same ID and a changed note."
+        "want to ask the approvers again, send the payment with the same ID and a changed note, or correct it."
     )
     reasons = ("rejected",)
 
@@ -133,7 +133,8 @@ class IdConflict(RenclaveError):
 
     next_step = (
         "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace "
-        "one that is paid, pending or rejected by a person."
+        "one that is paid, pending or rejected by a person. If a person wants to change a payment that was never "
+        "signed, correct it under the same ID."
     )
     reasons = ("id_conflict", "equal_transfer")
 

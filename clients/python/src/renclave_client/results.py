@@ -52,6 +52,10 @@ class Payment(Result):
     """Whether its sender has held it for approval."""
     withdrawing: bool = False
     """Whether its request must still leave the approvers' inbox."""
+    awaits_log: bool = False
+    """Whether the signer has stored a stop, such as a cancellation, that the audit log doesn't have yet."""
+    removed: bool = False
+    """Whether it was removed from its list. It then waits until it is sent again or cancelled."""
     own: bool = False
     """Whether it is the signer's own payment: a sweep or its top-up."""
     nonce: int | None = None
@@ -79,7 +83,27 @@ class Payment(Result):
     rejected_by: str | None = None
     """The approver's name, if a person has rejected it."""
     warning: str | None = None
-    """A caution about the recipient, such as an address that looks like a named one. Only `pay` returns it."""
+    """The doubt about the recipient for which the payment needs approvals, such as a look-alike address."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CancelledRow(Result):
+    """What has become of a row that was to be cancelled."""
+
+    outcome: Literal["cancelled", "cancelling", "awaits_log", "too_late", "unsigned", "invalid"]
+    """Only `cancelled` means that it will never be paid."""
+    id: str | None = None
+    error: Mapping[str, Any] | None = None
+    """Why it is `invalid`, with `reason` and `error`."""
+    amount: str | None = None
+    chain: str | None = None
+    sender: str | None = None
+    payment: Payment | None = None
+    """None if the signer hasn't received it."""
+
+    @classmethod
+    def read(cls, body: Mapping[str, Any]) -> Self:
+        return super().read({**body, "payment": Payment.read(body["payment"]) if "payment" in body else None})
 
 
 JOURNAL_RESTORED = "journal.restored"
@@ -186,6 +210,8 @@ class Forecast(Result):
     """Whether a person has rejected this ID. Then only new approvals can pay it, whatever `forecast` says."""
     rejected_by: str | None = None
     warning: str | None = None
-    """A caution about the recipient, such as an address that looks like a named one."""
+    """The doubt about the recipient for which the payment needs approvals, such as a look-alike address."""
+    corrects: bool = False
+    """With `correct`: whether it would replace the terms of `payment`."""
     payment: Payment | None = None
     """What the journal has for the id."""

@@ -5,7 +5,7 @@
 import os
 import time
 import uuid
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .connection import Connection, with_query
@@ -21,7 +21,7 @@ from .errors import (
     UnknownPayment,
     refusal,
 )
-from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed, State
+from .results import Balance, Budget, CancelledRow, Event, EventPage, Forecast, Payment, Signed, State
 
 ENDED_UNPAID = "failed", "cancelled", "replaced"
 POLL_SECONDS = 0.5
@@ -106,19 +106,21 @@ class Signer:
     def pay(
         self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None,
         chain: str | None = None, list: str | None = None, require_approvals: bool = False, send_again: bool = False,
+        correct: bool = False,
     ) -> Payment:
         """Pay an amount such as "25 USDC" to an address or a name in the rules.
 
         `chain` is required if the recipient and the asset fit several of the signer's chains. With a named wallet, it
         is also required on Solana and Tron. People approve the payments with the same `list` name together.
         `require_approvals` holds the payment until people approve it, even if a budget would pay it. `send_again` asks
-        them again about a payment that was rejected with its whole list.
+        them again about a payment that was rejected with its whole list. `correct` replaces the amount or the
+        recipient of an id that was never signed, and the new terms always need approval.
 
         An id is paid at most once, so after any exception, repeat the call with the same id. The payment that is
         returned is `waiting`, `sent`, `stuck` or `mined`. Use `wait` to know that it is paid.
         """
         terms = _terms(amount, to, id, note, chain, list)
-        terms |= _options(require_approvals=require_approvals, send_again=send_again)
+        terms |= _options(require_approvals=require_approvals, send_again=send_again, correct=correct)
         try:
             payment = Payment.read(self._connection.call("payments", terms | {"from": self._sender(sender, chain)}))
         except (IdConflict, OutcomeUnknown):
@@ -133,10 +135,11 @@ class Signer:
     def check(
         self, amount: str, *, to: str, id: str | None = None, note: str | None = None, sender: str | None = None,
         chain: str | None = None, list: str | None = None, require_approvals: bool = False, send_again: bool = False,
+        correct: bool = False,
     ) -> Forecast:
         """Tell what `pay` would do, and pay nothing. It raises what is wrong with the terms, the id or the journal."""
         terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note, chain, list)
-        terms |= _options(require_approvals=require_approvals, send_again=send_again)
+        terms |= _options(require_approvals=require_approvals, send_again=send_again, correct=correct)
         answer = self._connection.call("payments/check", {"from": self._sender(sender, chain), "payments": [terms]})
         row = answer["payments"][0]
         if error := row.get("error") or answer.get("obstacle"):
@@ -167,6 +170,18 @@ class Signer:
     def cancel(self, id: str) -> Payment:
         """Ask to cancel a payment. It can still be mined until its state is `cancelled`."""
         return Payment.read(self._connection.call(f"payments/{_escaped(id)}/cancel", {}))
+
+    def cancel_list(
+        self, name: str | None = None, *, payments: Iterable[Mapping[str, str]] = (), sender: str | None = None
+    ) -> list[CancelledRow]:
+        """Cancel the unsigned payments of the list with this name, and those in `payments`.
+
+        Each of `payments` has `id`, `to`, `amount` and optionally `chain`. The signer need not have received it yet.
+        Their results come first. Only the outcome `cancelled` is final, so repeat the call for the others.
+        """
+        rows = [dict(each) for each in payments]
+        body = {"list": name, "payments": rows, "from": self._sender(sender, rows[0].get("chain") if rows else None)}
+        return [CancelledRow.read(each) for each in self._connection.call("lists/cancel", body)["payments"]]
 
     def wait(self, id: str, *, confirmations: int = 1, final: bool = False, timeout: float = 300) -> Payment:
         """Return the payment once it is mined, and with `final`, once no reorg can undo that.

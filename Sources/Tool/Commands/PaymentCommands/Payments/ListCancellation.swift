@@ -4,7 +4,6 @@
 import ChainNaming
 import CommandKit
 import Intent
-import Networks
 import PaymentLists
 import QuotedText
 import Session
@@ -14,18 +13,16 @@ import SignerClient
 import Tables
 import TextFormats
 
-/// Cancels the rows of a list that aren't signed yet.
-///
-/// The signer's check returns a row's payment only if its sender, recipient and amount are those of the row. So a
-/// payment that only shares an ID is never cancelled.
+/// Cancels the rows of a list that aren't signed yet. The signer decides which they are, and this puts it into words.
 struct ListCancellation {
     private enum Standing: CaseIterable {
-        case unsigned, cancelled, cancelling, mined, signed, unknown, endedUnpaid, rejected, unsubmitted
+        case unsigned, cancelled, awaitsLog, cancelling, mined, signed, unknown, endedUnpaid
 
         var words: (label: String, remark: String) {
             switch self {
             case .unsigned: ("Not cancelled", "")
             case .cancelled: ("Cancelled", "")
+            case .awaitsLog: ("Stopped", ListCancellation.unloggedWords)
             case .cancelling:
                 (
                     "Cancelling",
@@ -36,9 +33,6 @@ struct ListCancellation {
             case .signed: ("Too late", "Already signed. To try to stop one, use renclave payments cancel.")
             case .unknown: ("Too late", "The outcome is unknown, so they may have been paid.")
             case .endedUnpaid: ("Not paid", "Failed or replaced on the chain.")
-            case .rejected: ("Rejected", "")
-            case .unsubmitted:
-                ("Not submitted", "This signer has nothing to cancel. A running or later send would still pay them.")
             }
         }
     }
@@ -46,126 +40,132 @@ struct ListCancellation {
     private struct Row {
         /// nil if the file doesn't have it.
         let number: Int?
-        let id: String
-        let amount: String
-        /// nil if only the file knows the row.
-        let chain: String?
-        var wasRejected = false
-        var payment: ReportedPayment?
+        var result: CancelledRow
+
+        var id: String { result.id ?? "" }
+        var payment: ReportedPayment? { result.payment }
 
         var standing: Standing {
-            guard let payment else { return wasRejected ? .rejected : .unsubmitted }
-            if payment.isCancelling { return .cancelling }
-            switch payment.state {
-            case .rejected where payment.isRejectedByPerson:
-                // Only a row whose signature was requested has a nonce.
-                return payment.nonce == nil ? .rejected : .unsigned
-            case .waiting, .rejected: return .unsigned
-            // A gateway may have kept a signature, which is dead only once its nonce is used.
-            case .cancelled: return payment.isFinal ? .cancelled : .cancelling
-            case .mined: return .mined
-            case .sent, .stuck: return .signed
-            case .outcomeUnknown: return .unknown
-            case .failed, .replaced: return payment.isFinal ? .endedUnpaid : .unknown
+            switch (result.outcome, payment?.state) {
+            case (.unsigned, _), (.invalid, _): .unsigned
+            case (.cancelled, _): .cancelled
+            case (.awaitsLog, _): .awaitsLog
+            case (.cancelling, _): .cancelling
+            case (.tooLate, .mined?): .mined
+            case (.tooLate, .sent?), (.tooLate, .stuck?): .signed
+            case (.tooLate, _): payment?.isFinal == true ? .endedUnpaid : .unknown
             }
         }
     }
+
+    /// For a cancellation that the journal has, and the audit log doesn't.
+    static let unloggedWords =
+        "The cancellation is stored, so this journal won't pay. But the audit log doesn't have it yet, so another "
+        + "journal or a backup still could. Run this again once the gateway responds."
 
     private static let timeToWithdraw = Duration.seconds(3)
 
-    private var rows: [Row]
-    private var faults: [PaymentList.Fault]
-    /// The places of the rows to cancel.
-    private let targets: [Int]
-
-    private init(_ rows: [Row], faults: [PaymentList.Fault]) {
-        self.rows = rows
-        self.faults = faults
-        targets = rows.indices.filter { rows[$0].standing == .unsigned }
-    }
-
-    init(_ plan: PayoutPlan) {
-        let rows = plan.items.map { item in
-            Row(
-                number: item.row.number, id: item.row.id, amount: item.entry.amount,
-                chain: item.entry.chain.description, wasRejected: item.entry.wasRejected, payment: item.entry.payment)
-        }
-        self.init(rows, faults: plan.faults)
-    }
+    /// What the signer is asked to cancel.
+    private var requested: [PaymentList.Row]
+    private let sender: String?
+    private var listName: String?
+    private var rows: [Row] = []
+    /// Those of the file, and of the signer's last response.
+    private var ownFaults: [PaymentList.Fault] = []
+    private var refusals: [PaymentList.Fault] = []
+    /// For the list's rows that the file doesn't have.
+    private var otherRefusals: [String] = []
 
     /// For the rows of a list that its file lacks.
-    init(of payments: [ReportedPayment]) { self.init(payments.map { Self.row(nil, of: $0) }, faults: []) }
+    init(of payments: [ReportedPayment], from payer: String) {
+        sender = payer
+        requested = payments.map { payment in
+            var row = PaymentList.Row(
+                number: 0, id: payment.id ?? "", to: payment.to ?? "", amount: payment.amount ?? "", note: nil)
+            row.network = payment.chainWord
+            return row
+        }
+    }
 
-    /// Compares each row with the journal's own words, so it needs neither the rules nor a gateway.
-    init(lookingUp list: PaymentList, from sender: String?, through client: SignerClient) async throws {
-        var (rows, faults) = ([Row](), list.faults)
-        for row in list.rows {
-            guard let payment = try await client.find(row.id) else {
-                rows.append(Row(number: row.number, id: row.id, amount: row.amount, chain: nil))
+    /// Finds the file's list, and what cancelling it would do.
+    ///
+    /// - Parameter isNamed: false if the name is only a default, which gives way to the list that has the file's IDs.
+    init(
+        planning list: PaymentList, from sender: String?, named name: String?, isNamed: Bool,
+        through client: SignerClient
+    ) async throws {
+        self.sender = sender
+        requested = []
+        listName = name
+        ownFaults = list.faults
+        let found = try await client.cancel(list.rows, from: sender, andList: nil, isDryRun: true)
+        var payments: [ReportedPayment] = []
+        for (row, result) in zip(list.rows, found) {
+            if let payer = result.from, let chain = result.chain.flatMap(ChainName.init),
+                let contradiction = row.contradiction(ofSender: payer, on: chain)
+            {
+                ownFaults.append(PaymentList.Fault(row: row.number, contradiction))
                 continue
             }
-            if payment.matches(row, from: sender) {
-                rows.append(Self.row(row.number, of: payment))
+            requested.append(row)
+            if let payment = result.payment { payments.append(payment) }
+        }
+        if !isNamed, let current = FileLists(holding: payments).current { listName = current }
+        try await ask(client, isDryRun: true)
+    }
+
+    private mutating func ask(_ client: SignerClient, isDryRun: Bool) async throws {
+        let results = try await client.cancel(requested, from: sender, andList: listName, isDryRun: isDryRun)
+        rows = []
+        refusals = []
+        otherRefusals = []
+        for (place, result) in results.enumerated() {
+            let row = place < requested.count && requested[place].number > 0 ? requested[place] : nil
+            guard let error = result.error else {
+                rows.append(Row(number: row?.number, result: result))
+                continue
+            }
+            if let row {
+                refusals.append(PaymentList.Fault(row: row.number, PayoutPlan.sentence(error, about: row)))
             } else {
-                faults.append(PaymentList.Fault(row: row.number, "Its ID belongs to another payment."))
+                otherRefusals.append("\((result.id ?? "").quoted) is NOT cancelled: \(error.sentence)")
             }
         }
-        self.init(rows, faults: faults)
     }
 
-    private static func row(_ number: Int?, of payment: ReportedPayment) -> Row {
-        Row(
-            number: number, id: payment.handle ?? "", amount: payment.amount ?? "", chain: payment.chain?.description,
-            payment: payment)
+    private var faults: [PaymentList.Fault] { ownFaults + refusals }
+
+    var hasFaults: Bool { !faults.isEmpty || !otherRefusals.isEmpty }
+
+    static func question(for count: Int) -> String {
+        "Cancel \(RowSummary.count(count))? A cancelled ID can't be paid later."
     }
 
-    /// Of the lists that its open and cancelled rows are in.
-    var listNames: Set<String> {
-        Set(rows.filter { [.unsigned, .cancelled, .cancelling].contains($0.standing) }.compactMap(\.payment?.list))
-    }
-
-    var hasFaults: Bool { !faults.isEmpty }
-
-    /// nil if there is nothing to cancel.
+    /// nil if there is nothing to cancel, and nothing that the audit log lacks.
     var question: String? {
-        targets.isEmpty ? nil : "Cancel \(RowSummary.count(targets.count))? A cancelled ID can't be paid later."
+        let count = rows.count { [.unsigned, .awaitsLog].contains($0.standing) }
+        return count == 0 ? nil : Self.question(for: count)
     }
 
-    /// Whether each row that was to be cancelled is, and the signer won't pay any other.
-    var isComplete: Bool {
-        faults.isEmpty && targets.allSatisfy { [.cancelled, .rejected].contains(rows[$0].standing) }
-            && !rows.contains { [.cancelling, .signed, .unknown].contains($0.standing) }
-    }
+    /// Whether nothing more of the list can be paid.
+    var isComplete: Bool { !hasFaults && rows.allSatisfy { [.cancelled, .mined, .endedUnpaid].contains($0.standing) } }
 
-    /// It begins at the end of the list, because the signer may be paying from its start.
     mutating func run(through client: SignerClient) async throws {
-        for place in targets.reversed() {
-            let row = rows[place]
-            // It may have been signed since the summary, and cancelling it then would cost a fee.
-            rows[place].payment = try await client.show(row.id)
-            guard rows[place].standing == .unsigned else { continue }
-            do {
-                rows[place].payment = try await client.cancel(row.id)
-            } catch let refusal as SignerRefusal {
-                rows[place].payment = try await client.show(row.id)
-                guard rows[place].standing == .unsigned else { continue }
-                guard !refusal.needsConfirmation else { throw refusal }
-                guard let number = row.number else { throw refusal }
-                faults.append(PaymentList.Fault(row: number, refusal.sentence))
-            }
-        }
+        try await ask(client, isDryRun: false)
         try await awaitWithdrawals(through: client)
     }
 
     /// A signer inside this command stops with it. It withdraws the oldest rows first.
     private mutating func awaitWithdrawals(through client: SignerClient) async throws {
-        let waiting = targets.filter { rows[$0].payment?.isWithdrawing == true }
+        let waiting = rows.indices.filter { rows[$0].payment?.isWithdrawing == true }
         let order = waiting.sorted { rows[$0].payment?.number ?? 0 < rows[$1].payment?.number ?? 0 }
         for place in order {
             let end = ContinuousClock.now + Self.timeToWithdraw
             while true {
-                rows[place].payment = try await client.show(rows[place].id)
-                guard rows[place].payment?.isWithdrawing == true else { break }
+                let payment = try await client.show(rows[place].id)
+                rows[place].result.payment = payment
+                rows[place].result.outcome = CancelledRow.Outcome(of: payment)
+                guard payment.isWithdrawing else { break }
                 guard .now < end else { return }
                 try await Task.sleep(for: .milliseconds(100))
             }
@@ -187,12 +187,12 @@ struct ListCancellation {
         let problems = faults.sorted { $0.row < $1.row }.map {
             RowSummary.Line(row: $0.row, text: "Row \($0.row) is NOT cancelled: \($0.sentence)", kind: $0.sentence)
         }
-        return page.lines + RowSummary.folding(problems)
+        return page.lines + RowSummary.folding(problems) + otherRefusals
     }
 
     /// Says what approvers still see.
     var inboxHints: [String] {
-        let stopped = targets.map { rows[$0] }.filter { [.cancelled, .cancelling].contains($0.standing) }
+        let stopped = rows.filter { [.cancelled, .awaitsLog, .cancelling].contains($0.standing) }
         guard stopped.contains(where: { $0.payment?.isWithdrawing == true }) else { return [] }
         return [
             "The gateway hasn't responded, so approvers may still see the cancelled payments. They won't be paid, and "
@@ -202,23 +202,32 @@ struct ListCancellation {
 
     var json: JSONValue {
         .fields([
-            "payments": .array(rows.map { $0.payment?.json ?? .fields(["id": .string($0.id)]) }),
+            "payments": .array(rows.map { $0.payment?.json ?? Self.json(ofUnreceived: $0) }),
             "errors": .array(faults.map(\.json)),
         ])
     }
 
+    private static func json(ofUnreceived row: Row) -> JSONValue {
+        .fields([
+            "id": .string(row.id), "state": row.standing == .cancelled ? .string(StateName.cancelled.rawValue) : nil,
+        ])
+    }
+
     private static func names(of rows: [Row]) -> String {
-        let numbers = rows.compactMap(\.number)
-        guard numbers.isEmpty else { return RowSummary.ranges(numbers) }
-        let more = rows.count > RowSummary.mostAlike ? " and \(rows.count - RowSummary.mostAlike) more" : ""
-        return rows.prefix(RowSummary.mostAlike).map(\.id.quoted).joined(separator: ", ") + more
+        let (numbers, others) = (rows.compactMap(\.number), rows.filter { $0.number == nil })
+        guard !others.isEmpty else { return RowSummary.ranges(numbers) }
+        let more = others.count > RowSummary.mostAlike ? " and \(others.count - RowSummary.mostAlike) more" : ""
+        let ids = others.prefix(RowSummary.mostAlike).map(\.id.quoted).joined(separator: ", ") + more
+        return (numbers.isEmpty ? "" : "\(RowSummary.ranges(numbers)), and ") + "\(ids) (not in the file)"
     }
 
     private static func totals(of rows: [Row]) -> String {
         var sums: [String: WholeUnits] = [:]
         for row in rows {
-            let number = row.amount.prefix { $0 != " " }
-            let asset = row.amount[number.endIndex...] + (row.chain.map { " on \($0)" } ?? "")
+            let amount = row.result.amount ?? ""
+            let number = amount.prefix { $0 != " " }
+            let asset =
+                amount[number.endIndex...] + (row.result.chain.flatMap(ChainName.init).map { " on \($0)" } ?? "")
             sums[String(asset)] = sums[String(asset), default: .zero] + (WholeUnits(String(number)) ?? .zero)
         }
         return sums.sorted { $0.key < $1.key }.map { "\($0.value)\($0.key)".asMoney }.joined(separator: ", ")
@@ -227,18 +236,4 @@ struct ListCancellation {
 
 extension PaymentList.Fault {
     var json: JSONValue { .fields(["row": .number(row), "error": .string(sentence)]) }
-}
-
-extension ReportedPayment {
-    fileprivate func matches(_ row: PaymentList.Row, from sender: String?) -> Bool {
-        // Only the addresses of EVM chains are the same in any case.
-        func isSame(_ one: String, _ other: String?) -> Bool {
-            one == other || chain?.network == .ethereum && one.lowercased() == other?.lowercased()
-        }
-        let words = row.amount.split(separator: " ").map(String.init)
-        guard words.count == 2, words[1] == symbol, let written = WholeUnits(words[0]) else { return false }
-        return written == quantity.flatMap { WholeUnits($0) } && (row.to == recipientName || isSame(row.to, to))
-            && row.network.map { ChainName($0) == chain } ?? true
-            && [sender, row.sender].compactMap(\.self).allSatisfy { isSame($0, from) }
-    }
 }

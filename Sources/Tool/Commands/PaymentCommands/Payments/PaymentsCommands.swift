@@ -98,6 +98,9 @@ struct PaymentsCancelCommand: ToolCommand {
             pays nothing. This costs a fee, requires "also":["cancel"] in the rules, and may come too late. On Solana \
             and Tron, the signer stops sending the transaction, and the payment is cancelled if it expires before it \
             is mined.
+
+            The exit status is 1 while the audit log doesn't have the cancellation. The signer has stored it all the \
+            same, and won't pay.
             """,
         examples: ["renclave payments cancel INV-0007"])
 
@@ -124,6 +127,10 @@ struct PaymentsCancelCommand: ToolCommand {
             return try await client.cancel(id)
         }
         try json ? session.output.json(payment.json.line) : session.output.lines(["\(id.quoted) \(payment.words)"])
+        guard !payment.awaitsLog else {
+            session.output.remark(ListCancellation.unloggedWords)
+            return .failed
+        }
         if payment.isOpen {
             session.output.remark("Don't repeat this payment under another ID until its state is cancelled.")
         }

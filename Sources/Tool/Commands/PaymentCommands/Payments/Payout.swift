@@ -16,11 +16,13 @@ import TextFormats
 /// Asks a signer for the payments of a plan, and follows them to their end. It keeps nothing: after a crash, the
 /// signer's journal tells what is left to pay.
 struct Payout {
-    private enum Progress {
+    enum Progress {
         case notAsked
         case refused(SignerRefusal)
         /// A recovery has imported its rejection, and the journal has no payment that shows it.
         case rejectedEarlier
+        /// It was cancelled before the journal received it.
+        case cancelledEarlier
         case recorded(ReportedPayment)
 
         var wasAsked: Bool { if case .notAsked = self { false } else { true } }
@@ -41,19 +43,19 @@ struct Payout {
     /// How many of the rows that wait for people one poll reads.
     private static let sampleSize = 50
 
-    private let plan: PayoutPlan
+    let plan: PayoutPlan
     private let client: SignerClient
-    private let access: SignerAccessOptions
+    let access: SignerAccessOptions
     private let output: CommandOutput
     /// For each item of the plan.
-    private var progress: [Progress]
+    private(set) var progress: [Progress]
     private var lastCount = (text: "", time: ContinuousClock.now)
     /// The places of the open payments, and of those among them that only wait for their turn.
     private var open: Set<Int> = []
     private var queued: Set<Int> = []
     private var nextSample = 0
     /// Set if a person rejects the whole list during this run. Its other rows are then not sent.
-    private var isListRejected = false
+    private(set) var isListRejected = false
     private var news: ListNews
     private var estimate = TimeEstimate()
 
@@ -64,6 +66,7 @@ struct Payout {
         self.output = output
         news = ListNews(expectedRequests: plan.requestCount)
         progress = plan.items.map { item in
+            if item.wasCancelledUnseen { return .cancelledEarlier }
             if item.staysRejected, item.entry.payment?.isRejectedByPerson != true { return .rejectedEarlier }
             guard !item.isDue, let payment = item.entry.payment else { return .notAsked }
             return .recorded(payment)
@@ -89,7 +92,7 @@ struct Payout {
             do {
                 let start = ContinuousClock.now
                 let payment = try await patiently {
-                    try await client.pay(item.request, from: item.entry.from, under: plan.terms)
+                    try await client.pay(item.request, from: item.entry.from, under: plan.terms(of: item))
                 }
                 record(payment, at: place)
                 // A screening program that hangs costs seconds for each row.
@@ -119,6 +122,8 @@ struct Payout {
                 $0.id = item.row.id
                 $0.amount = item.entry.amount
                 $0.chain = item.entry.chain.word
+                $0.to = item.entry.to
+                $0.from = item.entry.from
             }
         }
         try await patiently { try await client.announce(rows, ofList: name) }
@@ -243,14 +248,14 @@ struct Payout {
         }
     }
 
-    private var waitingForApproval: [ReportedPayment] { progress.compactMap(\.payment).filter(\.needsApproval) }
+    var waitingForApproval: [ReportedPayment] { progress.compactMap(\.payment).filter(\.needsApproval) }
 
     private mutating func tellApprovers() {
         let waiting = waitingForApproval
         for line in news.commands(for: waiting) { output.remark(line) }
     }
 
-    private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
+    func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
         // A cancellation's explanation can end with a command for that one row.
         let words = payment.state == .cancelled ? "was cancelled." : payment.words
         return [subject(item), words, payment.advice(options: access.repeated)].compactMap(\.self)
@@ -275,12 +280,13 @@ struct Payout {
 
     private var minedCount: Int { progress.count { $0.payment?.state == .mined } }
 
-    private var counts: String {
+    var counts: String {
         let states = Dictionary(grouping: progress) { each -> String in
             switch each {
             case .notAsked: "not yet sent"
             case .refused: "refused"
             case .rejectedEarlier: StateName.rejected.rawValue
+            case .cancelledEarlier: StateName.cancelled.rawValue
             case .recorded(let payment): payment.state.rawValue
             }
         }
@@ -289,102 +295,7 @@ struct Payout {
         return "\(minedCount) of \(progress.count) mined\(rest)."
     }
 
-    private func subject(_ item: PayoutPlan.Item) -> String {
+    func subject(_ item: PayoutPlan.Item) -> String {
         plan.isList ? "Row \(item.row.number): \(item.row.id.quoted)" : item.row.id.quoted
-    }
-
-    // MARK: The result
-
-    var isComplete: Bool { progress.allSatisfy { $0.payment?.state == .mined } }
-
-    /// One sentence for each person who has rejected rows.
-    private var rejections: [String] {
-        var names: [String?] = []
-        for (item, each) in zip(plan.items, progress) {
-            switch each {
-            case .rejectedEarlier: names.append(item.entry.rejectedBy)
-            case .recorded(let payment) where payment.isRejectedByPerson && payment.state == .rejected:
-                names.append(payment.rejectedBy)
-            case .refused(let refusal) where refusal.reason == Reason.rejected.rawValue:
-                names.append(refusal.fields.rejectedBy)
-            case .notAsked, .recorded, .refused: continue
-            }
-        }
-        return Dictionary(grouping: names) { $0?.quoted ?? "an approver" }.sorted { $0.key < $1.key }.map {
-            name, rows in
-            "\(rows.count) \(rows.count == 1 ? "was" : "were") rejected by \(name), and won't be paid."
-        }
-    }
-
-    private var listLines: [String] {
-        let isSummarized = waitingForApproval.count > RowSummary.mostSingleRequests
-        let rows = zip(plan.items, progress).compactMap { item, each -> RowSummary.Line? in
-            let row = item.row.number
-            switch each {
-            case .notAsked: return nil
-            case .rejectedEarlier:
-                return RowSummary.Line(row: row, text: rejection(of: item), kind: item.entry.explanation)
-            case .refused(let refusal):
-                let text = line(for: refusal, of: item) + (refusal.hint(at: .now).map { " Hint: \($0)" } ?? "")
-                return RowSummary.Line(row: row, text: text, kind: refusal.reason)
-            case .recorded(let payment):
-                let arrivedShort = payment.state == .mined && payment.explanation != nil
-                let isCounted = payment.isQueued || payment.needsRoomInInbox || payment.needsApproval && isSummarized
-                guard ![.mined, .sent].contains(payment.state) || arrivedShort, !isCounted else { return nil }
-                return RowSummary.Line(row: row, text: line(for: payment, of: item), kind: payment.kind)
-            }
-        }
-        var lines = RowSummary.folding(rows)
-        if isSummarized { lines += RowSummary.approvals(of: waitingForApproval).map(\.line) }
-        let outside = progress.count { $0.payment?.needsRoomInInbox == true }
-        if outside > 0 { lines.append(RowSummary.fullInbox(for: RowSummary.count(outside))) }
-        if isListRejected || plan.items.contains(where: \.isRejectedWithList) {
-            lines.append("The whole list was rejected. To ask approvers again, repeat this command with --again.")
-        }
-        return lines + [([counts] + rejections).joined(separator: " ")]
-    }
-
-    private var singleLines: [String] {
-        let item = plan.items[0]
-        switch progress[0] {
-        case .notAsked: return []
-        case .rejectedEarlier: return [rejection(of: item)]
-        case .refused(let refusal):
-            return [line(for: refusal, of: item)] + (refusal.hint(at: .now).map { ["  hint: \($0)"] } ?? [])
-        case .recorded(let payment):
-            let advice = payment.advice(options: access.repeated)
-            return ["\(subject(item)) \(payment.words)"] + (advice.map { ["  \($0)"] } ?? [])
-        }
-    }
-
-    private func rejection(of item: PayoutPlan.Item) -> String {
-        "\(subject(item)) was rejected. \(item.entry.explanation ?? "")"
-    }
-
-    private func line(for refusal: SignerRefusal, of item: PayoutPlan.Item) -> String {
-        "\(subject(item)) was refused (\(refusal.reason)). \(refusal.sentence)"
-    }
-
-    var lines: [String] {
-        let lines = plan.isList ? listLines : singleLines
-        let wasOver = plan.items.allSatisfy { !$0.isDue && $0.entry.payment?.isOpen == false }
-        guard wasOver else { return lines }
-        return lines + [isComplete ? "Already paid. Nothing was paid this time." : "Nothing was paid this time."]
-    }
-
-    var json: JSONValue {
-        let payments = zip(plan.items, progress).map { item, each -> JSONValue in
-            switch each {
-            case .notAsked: .fields(["id": .string(item.row.id)])
-            case .rejectedEarlier:
-                .fields([
-                    "id": .string(item.row.id), "state": .string(StateName.rejected.rawValue),
-                    "rejected_by": item.entry.rejectedBy.map(JSONValue.string),
-                ])
-            case .refused(let refusal): .fields(["id": .string(item.row.id), "error": refusal.json])
-            case .recorded(let payment): payment.json
-            }
-        }
-        return plan.isList ? .fields(["payments": .array(payments)]) : payments[0]
     }
 }

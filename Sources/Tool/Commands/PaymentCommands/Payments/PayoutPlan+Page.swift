@@ -48,12 +48,30 @@ extension PayoutPlan {
             if let room = Self.room(in: budget) { page.add("", room) }
         }
         addForecasts(to: &page)
+        addStops(to: &page)
         for item in items where item.isDue {
-            if let warning = item.entry.warning {
-                page.add("LOOK-ALIKE", (isList ? "row \(item.row.number): " : "") + warning)
-            }
+            let row = isList ? "row \(item.row.number): " : ""
+            if let doubt = item.entry.warning { page.add("HELD", row + doubt) }
+            guard let (old, new) = item.correction else { continue }
+            page.add("CORRECTION", "\(row)\(item.row.id.quoted) was \(old)")
+            page.add("", "and becomes \(new)")
         }
         return page.lines
+    }
+
+    /// What people have decided before, and no payment in the journal shows.
+    private func addStops(to page: inout LabelledLines) {
+        func add(_ label: String, _ sentence: String, where isMeant: (Item) -> Bool) {
+            let rows = items.filter(isMeant).map(\.row.number)
+            if !rows.isEmpty { page.add(label, (isList ? "\(RowSummary.ranges(rows)): " : "") + sentence) }
+        }
+        add("Cancelled", "Cancelled earlier, so it won't be paid.", where: \.wasCancelledUnseen)
+        add("Stopped", "The audit log shows that it was held or rejected, so only approvers can release it.") {
+            $0.entry.loggedStop == CheckedRow.held
+        }
+        add("Held list", "The list was held earlier. To start a new list, add --list with a new name.") {
+            $0.isDue && $0.entry.isListHeld
+        }
     }
 
     private static func room(in budget: CheckedBudget) -> String? {
@@ -84,7 +102,7 @@ extension PayoutPlan {
         page.add("To", item.receiver)
         page.add("ID", item.row.id.quoted)
         if let note = item.row.note { page.add("Note", note.quoted) }
-        if let earlier = item.entry.payment { page.add("Before", "it \(earlier.words)") }
+        if let earlier = item.entry.payment, !item.entry.corrects { page.add("Before", "it \(earlier.words)") }
     }
 
     private func addList(to page: inout LabelledLines) {

@@ -27,16 +27,27 @@ struct PayoutPlan {
 
         /// Whether a person's rejection stands. Only a single payment with a changed note asks again.
         var staysRejected: Bool {
-            entry.wasRejected && entry.payment?.goesOn != true && (isInList || entry.forecast == nil)
+            guard entry.wasRejected, !entry.corrects, entry.payment?.goesOn != true else { return false }
+            return isInList || entry.forecast == nil
         }
 
+        /// Whether it was cancelled before this journal received it.
+        var wasCancelledUnseen: Bool { entry.loggedStop == CheckedRow.cancelled }
+
         /// For a row that isn't due.
-        var state: StateName? { staysRejected ? .rejected : entry.payment?.state }
+        var state: StateName? {
+            if wasCancelledUnseen { return .cancelled }
+            return staysRejected ? .rejected : entry.payment?.state
+        }
 
         /// Whether the signer must be asked for it: it is not signed, and does not go on by itself.
-        var isDue: Bool { entry.forecast != nil && !staysRejected && (entry.payment?.goesOn != true || addsHold) }
+        var isDue: Bool {
+            entry.forecast != nil && !staysRejected && (entry.payment?.goesOn != true || changesOpenPayment)
+        }
 
-        var addsHold: Bool {
+        var changesOpenPayment: Bool { addsHold || entry.corrects }
+
+        private var addsHold: Bool {
             isHeld && entry.payment?.requiresApprovals == false && entry.payment?.isInInbox == false
         }
 
@@ -52,9 +63,24 @@ struct PayoutPlan {
         /// refusal.
         func lastingRefusal(under terms: ListTerms) -> String? {
             guard entry.forecast == Reason.notPermitted.rawValue || isInList && entry.exceedsLimit else { return nil }
-            let way =
-                terms.requiresApprovals ? " Send it without --hold, or ask the members for a rule with approvals." : ""
-            return (entry.explanation ?? "No rule permits this.") + way
+            return [entry.explanation ?? "No rule permits this.", wayAroundHold(under: terms)].compactMap(\.self)
+                .joined(separator: " ")
+        }
+
+        private func wayAroundHold(under terms: ListTerms) -> String? {
+            let rule = "ask the members for a rule with approvals."
+            if entry.corrects { return "Cancel the payment and use a new ID, or \(rule)" }
+            if entry.isListHeld { return "Start a new list with --list, or \(rule)" }
+            return terms.requiresApprovals ? "Send it without --hold, or \(rule)" : nil
+        }
+
+        /// Such as `25 USDC to "Ann", 0x…`, as the journal has it and as the row has it; nil unless it corrects that.
+        var correction: (old: String, new: String)? {
+            guard entry.corrects, let old = entry.payment else { return nil }
+            return (
+                "\(old.amount?.asMoney ?? "an unknown amount") to \(old.receiver ?? "a new contract")",
+                "\(entry.amount.asMoney) to \(receiver)"
+            )
         }
 
         var isSentAgain: Bool { isDue && entry.listRejected != nil }
@@ -73,11 +99,8 @@ struct PayoutPlan {
     private(set) var faults: [PaymentList.Fault]
     let otherColumns: [String]
 
-    /// - Parameter isToCancel: then a row that no rule permits isn't a fault.
-    init(
-        _ list: PaymentList, _ checked: CheckedRows, isList: Bool, terms: ListTerms = ListTerms(),
-        isToCancel: Bool = false
-    ) {
+    /// - Parameter mayCorrect: if false, a row with other terms than its payment is a fault.
+    init(_ list: PaymentList, _ checked: CheckedRows, isList: Bool, terms: ListTerms, mayCorrect: Bool) {
         self.terms = terms
         self.checked = checked.response
         self.isList = isList
@@ -91,14 +114,25 @@ struct PayoutPlan {
                 let item = Item(row: row, entry: entry, isInList: isList, isHeld: terms.requiresApprovals)
                 if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
-                } else if !isToCancel, item.isDue, let refusal = item.lastingRefusal(under: terms) {
+                } else if item.isDue, let refusal = item.lastingRefusal(under: terms) {
                     faults.append(PaymentList.Fault(row: row.number, refusal))
+                } else if !mayCorrect, let (old, new) = item.correction {
+                    let conflict = "The ID \(row.id.quoted) belongs to another payment: \(old), which isn't signed."
+                    faults.append(
+                        PaymentList.Fault(row: row.number, "\(conflict) To change it to \(new), add --correct."))
                 } else {
                     items.append(item)
                 }
             }
         }
         faults.sort { $0.row < $1.row }
+    }
+
+    /// Only a row that was shown as a correction may be one, whatever the journal has by then.
+    func terms(of item: Item) -> ListTerms {
+        var own = terms
+        own.corrects = item.entry.corrects
+        return own
     }
 
     /// - Parameter refusals: the node's reasons, by the rows' IDs.
@@ -114,17 +148,8 @@ struct PayoutPlan {
 
     /// What a row says about its sender and its token must be what the signer would do.
     private static func contradiction(in item: Item) -> String? {
-        // Only the addresses of EVM chains are the same in any case.
-        func isSame(_ one: String, _ other: String) -> Bool {
-            one == other || item.entry.chain.network == .ethereum && one.lowercased() == other.lowercased()
-        }
-        if let sender = item.row.sender, !isSame(sender, item.entry.from) {
-            return
-                """
-                The row specifies the sender \(sender.shown), but the payment would come from \(item.entry.from). \
-                Choose the sender with --from.
-                """
-        }
+        let isSame = item.entry.chain.isSameAddress
+        if let other = item.row.contradiction(ofSender: item.entry.from, on: item.entry.chain) { return other }
         guard item.entry.forecast != nil, let token = item.row.token, !isSame(token, item.entry.token ?? "") else {
             return nil
         }
@@ -134,7 +159,7 @@ struct PayoutPlan {
     }
 
     /// The signer's errors repeat no value, so the value takes the place of the field's name here.
-    private static func sentence(_ refusal: SignerRefusal, about row: PaymentList.Row) -> String {
+    static func sentence(_ refusal: SignerRefusal, about row: PaymentList.Row) -> String {
         var sentence = refusal.sentence
         for (field, noun, value) in [
             ("id", "id", row.id), ("to", "recipient", row.to), ("amount", "amount", row.amount),
@@ -146,12 +171,7 @@ struct PayoutPlan {
         return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
     }
 
-    /// The list that holds the most of these IDs among its open or rejected rows.
-    var existingName: String? {
-        let names = items.filter { $0.entry.payment?.isOpen == true || $0.isRejectedWithList || $0.isSentAgain }
-            .compactMap(\.entry.payment?.list)
-        return Dictionary(grouping: names) { $0 }.max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
-    }
+    var lists: FileLists { FileLists(holding: items.compactMap(\.entry.payment)) }
 
     /// Whether a row has waited for longer than the gateway keeps a rejection. People may have rejected the whole list
     /// while no signer ran.
@@ -159,13 +179,6 @@ struct PayoutPlan {
         let oldest = Moment(milliseconds: Moment.now.milliseconds - Limits.approvalMilliseconds + 3_600_000).rfc3339
         return items.compactMap(\.entry.payment).contains {
             $0.list == name && $0.created < oldest && ($0.needsApproval || $0.state == .rejected && $0.reason == nil)
-        }
-    }
-
-    /// Whether an earlier run has held rows of this list. The rest then follows, also without the option.
-    func wasHeld(as name: String?) -> Bool {
-        items.compactMap(\.entry.payment).contains {
-            $0.requiresApprovals && $0.list == name && ($0.state != .rejected || $0.isRejectedByPerson)
         }
     }
 
@@ -189,7 +202,11 @@ struct PayoutPlan {
     }
 
     var question: String {
-        let count = items.count(where: \.isDue)
+        let (count, corrected) = (items.count(where: \.isDue), items.count(where: \.entry.corrects))
+        guard corrected == 0 else {
+            let rest = count > corrected ? ", and send \(count - corrected) more" : ""
+            return "Correct \(RowSummary.count(corrected))\(rest)?"
+        }
         return count == 1 ? "Send this payment?" : "Send these \(count) payments?"
     }
 
@@ -201,6 +218,22 @@ struct PayoutPlan {
         throw .failed(
             "This needs \(needed), but the wallet has \(balance). Nothing was paid.",
             hint: "Fund \(short.from), then run the command again.")
+    }
+}
+
+extension PaymentList.Row {
+    /// Set if the row names another sender than the one that pays it.
+    func contradiction(ofSender payer: String, on chain: ChainName) -> String? {
+        guard let sender, !chain.isSameAddress(sender, payer) else { return nil }
+        return "The row specifies the sender \(sender.shown), but the payment would come from \(payer). "
+            + "Choose the sender with --from."
+    }
+}
+
+extension ChainName {
+    /// Only the addresses of EVM chains are the same in any case.
+    fileprivate func isSameAddress(_ one: String, _ other: String) -> Bool {
+        one == other || network == .ethereum && one.lowercased() == other.lowercased()
     }
 }
 

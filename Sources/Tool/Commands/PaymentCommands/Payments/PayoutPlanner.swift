@@ -16,31 +16,33 @@ struct PayoutPlanner {
     let sender: String?
     /// Whether a person is there to answer questions.
     let canAsk: Bool
+    /// Whether the sender has allowed corrections, or will be asked about them.
+    let mayCorrect: Bool
     let client: SignerClient
     let session: CommandSession
 
     /// - Parameter isNamed: false if the name is only a default, which gives way to the list that has the file's IDs.
-    func plan(under given: ListTerms, isNamed: Bool, isToCancel: Bool) async throws -> PayoutPlan {
-        let first = try await check(under: given, isToCancel: isToCancel)
+    func plan(under given: ListTerms, isNamed: Bool) async throws -> PayoutPlan {
+        let first = try await check(under: given)
         guard isList else { return first }
         var terms = given
-        if !isNamed, let name = first.existingName { terms.name = name }
-        if first.wasHeld(as: terms.name) { terms.requiresApprovals = true }
-        if !terms.requiresApprovals, !isToCancel, first.mayHaveLostRejection(as: terms.name) {
+        if !isNamed, let name = first.lists.current { terms.name = name }
+        if first.lists.wereHeld(given: isNamed ? given.name : nil) { terms.requiresApprovals = true }
+        if !terms.requiresApprovals, first.mayHaveLostRejection(as: terms.name) {
             var held = terms
             held.requiresApprovals = true
             let plan = try await check(under: held)
             // Without a rule with approvals, no one can have rejected it.
             if plan.faults.isEmpty { return plan }
         }
-        return terms == given ? first : try await check(under: terms, isToCancel: isToCancel)
+        return terms == given ? first : try await check(under: terms)
     }
 
-    private func check(under terms: ListTerms, isToCancel: Bool = false) async throws -> PayoutPlan {
+    private func check(under terms: ListTerms) async throws -> PayoutPlan {
         var list = list
         let checked = try await client.check(list.rows, from: sender, under: terms)
         list.refuseMarkedRows(given: checked.response)
-        return PayoutPlan(list, checked, isList: isList, terms: terms, isToCancel: isToCancel)
+        return PayoutPlan(list, checked, isList: isList, terms: terms, mayCorrect: mayCorrect)
     }
 
     /// Offers to send a rejected list again, and to hold one that a budget covers only in part.
@@ -75,27 +77,29 @@ struct PayoutPlanner {
         return missing
     }
 
-    /// Names them, and cancels them if a person wants that.
-    ///
-    /// - Returns: whether none of them can still be paid.
-    @discardableResult
-    func settle(missing: [ReportedPayment]) async throws -> Bool {
-        guard !missing.isEmpty else { return true }
-        var work = ListCancellation(of: missing)
+    /// Names and holds them before any question, because a running signer could pay them meanwhile. Then it cancels
+    /// them if a person wants that.
+    func settle(missing: [ReportedPayment], isDryRun: Bool) async throws {
+        guard !missing.isEmpty else { return }
         let verb = missing.count == 1 ? "is" : "are"
         session.output.remark(
             "Warning: \(RowSummary.count(missing.count)) of this list \(verb) still open, but not in the file:")
         let table = ([ReportedPayment.headings] + missing.prefix(RowSummary.mostAlike).map(\.cells)).inColumns
         let more = missing.count - RowSummary.mostAlike
         for line in table + (more > 0 ? ["and \(more) more".withThousands] : []) { session.output.remark("  \(line)") }
-        guard canAsk, let question = work.question, Confirmation.choose(question, in: session) else {
-            session.output.remark(
-                "They stay in the list, and can still be paid. To cancel them, run this at a terminal without --yes, "
-                    + "or use renclave payments cancel.")
-            return false
+        guard !isDryRun else { return session.output.remark("Without --dry-run, such rows are held.") }
+        for (name, rows) in Dictionary(grouping: missing.filter { !$0.isRemoved }, by: { $0.list ?? "" }) {
+            try await client.remove(rows.compactMap(\.id), fromList: name)
         }
-        try await work.run(through: client)
-        for line in work.lines(isPlan: false) + work.inboxHints { session.output.remark(line) }
-        return work.isComplete
+        session.output.remark("Such rows are held, and approvers don't see them until you send them again.")
+        guard canAsk, Confirmation.choose(ListCancellation.question(for: missing.count), in: session) else {
+            return session.output.remark(
+                "To cancel them, run this at a terminal without --yes, or use renclave payments cancel.")
+        }
+        for (payer, payments) in Dictionary(grouping: missing, by: \.from) {
+            var work = ListCancellation(of: payments, from: payer)
+            try await work.run(through: client)
+            for line in work.lines(isPlan: false) + work.inboxHints { session.output.remark(line) }
+        }
     }
 }

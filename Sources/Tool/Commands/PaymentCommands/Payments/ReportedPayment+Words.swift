@@ -39,6 +39,7 @@ extension ReportedPayment {
         let hash = transaction.map { " in transaction \($0)" } ?? ""
         let start =
             switch state {
+            case .waiting where isCancelling, .rejected where isCancelling: "is being cancelled."
             case .waiting: inboxRequest == nil ? "is waiting." : "is on hold."
             case .rejected where isRejectedByPerson: "was rejected."
             case .rejected: "was refused\(reason.map { " (\($0))" } ?? "")."
@@ -60,6 +61,9 @@ extension ReportedPayment {
         let word = (handle ?? "ID").shellWord
         let cancel = "renclave payments cancel\(options) \(word.hasPrefix("-") ? "-- " : "")\(word)"
         switch state {
+        case .waiting where isCancelling, .rejected where isCancelling:
+            return #"Do not pay again until its state is "cancelled"."#
+        case .waiting where isRemoved: return "To pay it, send it again. To cancel it, run \(cancel)"
         case .waiting where !goesOn && reason == "needs_confirmation":
             return "Approvals alone won't pay it. Send it again with the same ID, or cancel it with: \(cancel)"
         case .waiting:
@@ -83,7 +87,9 @@ extension ReportedPayment {
         case .rejected where isRejectedByPerson && listRejected != nil:
             return "To request approval again, send its list with --again, or send it alone with a different note."
         case .rejected:
-            return isRejectedByPerson ? "To request approval again, send it alone, with a different note." : nil
+            guard isRejectedByPerson else { return nil }
+            return "To correct it, send the same ID with the right amount and recipient. To request approval for it "
+                + "as it is, send it alone, with a different note."
         case .sent, .mined: return nil
         }
     }
@@ -125,7 +131,7 @@ extension ReportedPayment {
         ]
     }
 
-    private var receiver: String? {
+    var receiver: String? {
         to.map { address in recipientName.map { "\($0.quoted), \(address)" } ?? address }
     }
 }

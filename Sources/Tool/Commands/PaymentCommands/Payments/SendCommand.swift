@@ -36,6 +36,7 @@ struct SendCommand: ToolCommand {
             "renclave send 500 USDT --to Acme --id INV-0009 --chain tron",
             "renclave send --file payouts.csv --dry-run",
             "renclave send --file payouts.csv --hold",
+            "renclave send --file payouts.csv --correct --yes",
             "renclave send --file payouts.csv --cancel",
             "renclave send --file export.csv --column Payee=to --ignore Status",
         ])
@@ -74,7 +75,10 @@ struct SendCommand: ToolCommand {
     @Flag(help: "Ask approvers again about payments that were rejected with their whole list.")
     var again = false
 
-    @Flag(help: "Cancel the payments in --file that aren't signed yet.")
+    @Flag(help: "Replace the amount or recipient of IDs that aren't signed yet. --yes doesn't imply this.")
+    var correct = false
+
+    @Flag(help: "Cancel all payments of the list in --file that aren't signed yet.")
     var cancel = false
 
     @Option(help: ArgumentHelp("The address to pay from. (default: the signer's first)", valueName: "address"))
@@ -108,8 +112,8 @@ struct SendCommand: ToolCommand {
         guard file != nil || !cancel else {
             throw ValidationError("--cancel requires --file. For one payment, use renclave payments cancel.")
         }
-        guard !cancel || !hold && !again else {
-            throw ValidationError("--cancel can't be combined with --hold or --again.")
+        guard !cancel || !hold && !again && !correct else {
+            throw ValidationError("--cancel can't be combined with --hold, --again or --correct.")
         }
         guard file == nil else {
             guard amount.isEmpty, to == nil, id == nil, note == nil else {
@@ -159,24 +163,27 @@ struct SendCommand: ToolCommand {
     private func send(
         _ list: PaymentList, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
-        let planner = PayoutPlanner(
-            list: list, isList: file != nil, sender: from, canAsk: session.input.isTerminal && !yes && !dryRun,
-            client: client, session: session)
         let name = listName ?? file.map { list.defaultName(forFile: MemberFiles.isStandardInput($0) ? nil : $0) }
-        let terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
-        guard !cancel else { return try await cancelRest(under: terms, with: planner, in: session) }
-        var plan = try await planner.plan(under: terms, isNamed: listName != nil, isToCancel: false)
+        guard !cancel else { return try await cancelRest(of: list, named: name, through: client, in: session) }
+        let hasPerson = session.input.isTerminal && !yes
+        let planner = PayoutPlanner(
+            list: list, isList: file != nil, sender: from, canAsk: hasPerson && !dryRun,
+            mayCorrect: correct || hasPerson, client: client, session: session)
+        var terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
+        // Only then does the check show both the old terms and the new ones.
+        terms.corrects = true
+        var plan = try await planner.plan(under: terms, isNamed: listName != nil)
         let earlier = EarlierRows(in: plan, name: name)
         let doubts = list.guessedIDHeading.map(earlier.faults) ?? []
         if plan.faults.isEmpty, doubts.isEmpty { plan = try await planner.offeringChoices(for: plan) }
-        let names = Set([plan.terms.name, plan.existingName].compactMap(\.self))
+        let names = plan.lists.names(given: listName).union([plan.terms.name].compactMap(\.self))
         guard plan.faults.isEmpty, doubts.isEmpty else {
             var open = 0
             for name in names { open += try await client.waitingPayments(ofList: name).count }
             throw BadRows(faults: (plan.faults + doubts).sorted { $0.row < $1.row }, openCount: open)
         }
         for line in earlier.lines { session.output.remark(line) }
-        try await planner.settle(missing: planner.missingRows(in: names))
+        try await planner.settle(missing: planner.missingRows(in: names), isDryRun: dryRun)
         guard !dryRun else { return try await show(plan, through: client, in: session) }
         return try await pay(plan, through: client, in: session)
     }
@@ -202,6 +209,7 @@ struct SendCommand: ToolCommand {
         if plan.hasWork { for line in plan.lines { session.output.remark(line) } }
         // As the journal spells them. The signer gets the new ones with their requests.
         let own = Set(plan.items.compactMap { $0.entry.payment?.id })
+        let corrected = plan.items.filter(\.entry.corrects).compactMap { $0.entry.payment?.id }
         if isOpen { try await client.nameWaitingPayments(on: session.output) { !own.contains($0.id ?? "") } }
         if plan.hasWork {
             try plan.requireBalance()
@@ -209,11 +217,15 @@ struct SendCommand: ToolCommand {
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask(plan.question, isGiven: yes, in: session)
         }
-        // Otherwise, the budget could pay an open row before its hold arrives.
-        for item in plan.items where item.isDue && item.addsHold {
-            _ = try await client.pay(item.request, from: item.entry.from, under: plan.terms)
+        // Otherwise, the budget could pay an open row before its hold or its correction arrives.
+        for item in plan.items where item.isDue && item.changesOpenPayment {
+            do {
+                _ = try await client.pay(item.request, from: item.entry.from, under: plan.terms(of: item))
+            } catch let refusal as SignerRefusal where refusal.isOfOnePayment && item.entry.corrects {
+                // The payout asks again, and reports the refusal with its row.
+            }
         }
-        if isOpen { client.carryOn(with: own) }
+        if isOpen { client.carryOn(with: own.subtracting(corrected)) }
         if plan.hasWork, plan.isList {
             session.output.remark(
                 "If you interrupt this, payments that were already requested continue. Run it again to pay the rest.")
@@ -233,31 +245,22 @@ struct SendCommand: ToolCommand {
     }
 
     private func cancelRest(
-        under terms: ListTerms, with planner: PayoutPlanner, in session: CommandSession
+        of list: PaymentList, named name: String?, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
-        let client = planner.client
-        var work: ListCancellation
-        do {
-            work = ListCancellation(try await planner.plan(under: terms, isNamed: listName != nil, isToCancel: true))
-        } catch is SignerRefusal {
-            // The check needs the rules and a node, but a locked enclave must not keep anyone from cancelling.
-            work = try await ListCancellation(lookingUp: planner.list, from: from, through: client)
-        }
-        let missing = try await planner.missingRows(in: work.listNames.union([terms.name].compactMap(\.self)))
+        var work = try await ListCancellation(
+            planning: list, from: from, named: name, isNamed: listName != nil, through: client)
+        let question = work.question
         var interruption: (any Error)?
-        if let question = work.question, !dryRun {
+        if let question, !dryRun {
             for line in work.lines(isPlan: true) { session.output.remark(line) }
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask(question, isGiven: yes, in: session)
             do { try await work.run(through: client) } catch { interruption = error }
         }
         try json ? session.output.json(work.json.line) : session.output.lines(work.lines(isPlan: dryRun))
-        if work.question == nil { session.output.remark("Nothing was cancelled this time.") }
+        if question == nil { session.output.remark("Nothing was cancelled this time.") }
         for hint in work.inboxHints { session.output.remark(hint) }
-        guard let interruption else {
-            let isWhole = try await planner.settle(missing: missing)
-            return (dryRun ? !work.hasFaults : work.isComplete && isWhole) ? .done : .failed
-        }
+        guard let interruption else { return (dryRun ? !work.hasFaults : work.isComplete) ? .done : .failed }
         session.output.remark("Stopped before finishing. Run the command again to cancel the rest.")
         throw interruption
     }
