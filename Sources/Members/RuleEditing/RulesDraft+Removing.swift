@@ -79,6 +79,10 @@ extension RulesDraft {
         guard !open.isEmpty else { return }
         remarks.append(
             "Warning: The address can still be paid, because ANYONE can be paid under \(self.names(of: open)).")
+        let hadName = names.addresses.contains { isMeant($0.name, on: Network(named: $0.network)) }
+        guard hadName, removal.choice == .fitting else { return }
+        remarks.append(
+            "Note: Signers will hold its payments for approval. That doesn't stop someone who has a caller's key.")
     }
 
     /// Removes whole rules, with the budgets that no other rule uses.

@@ -38,6 +38,7 @@ struct ServedChains: Sendable {
         let readings = LogReadings(clock: clock)
         let rules = VerifiedRules(
             client: client, directory: Self.rulesDirectory(options.sending, journal), clock: clock)
+        let doubts = RecipientDoubts(rules: rules, client: client, journal: journal, clock: clock)
         let (budget, paymentMonitor, caller) = (AnswerBudget(), PaymentMonitor(logger: logger), options.caller ?? "")
         let chains = zip(options.chains, payers).map { each, payers -> any PayingChain in
             let nodes = Nodes(
@@ -45,7 +46,7 @@ struct ServedChains: Sendable {
                 on: each.chain ?? options.chainID.map(ChainName.init))
             let context = ChainContext(
                 nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, rules: rules,
-                monitor: paymentMonitor, options: options.sending, caller: caller, clock: clock)
+                doubts: doubts, monitor: paymentMonitor, options: options.sending, caller: caller, clock: clock)
             return switch nodes.network.family {
             case .solana: ChainPayments(SolanaService(context: context))
             case .tron: ChainPayments(TronService(context: context))

@@ -56,7 +56,7 @@ def test_a_token_is_paid_if_it_reports_no_decimals_but_not_if_it_reports_others(
     assert len(payer.settle()) == 1 and payer.payment("others")["reason"] == "unknown_payment"
 
 
-def test_misread_recipients_and_very_long_fields_are_refused_and_a_look_alike_gets_a_warning(payer, subtests):
+def test_misread_recipients_and_very_long_fields_are_refused(payer, subtests):
     payer.start().solana.fund()
     for field, order in (
             ("to", {"to": "GsKYD9sR79DZpzdjywKYdiqXe7PZowjFTHwvCWzaWWZF", "amount": "5 USDC"}),
@@ -65,7 +65,3 @@ def test_misread_recipients_and_very_long_fields_are_refused_and_a_look_alike_ge
         with subtests.test(field):
             refusal = payer.order("bad", **order)
             assert (refusal["reason"], refusal["field"]) == ("out_of_range", field)
-    twin = f"0xa1a1{'cd' * 16}a1a1"
-    page = payer.office.trial.run("", f"renclave send 0.5 ETH --to {twin} --id twin --dry-run "
-                                      f"--signer {payer.signer.url}")
-    assert "LOOK-ALIKE" in page.stdout + page.stderr and ANN in payer.order("twin", to=twin)["warning"]

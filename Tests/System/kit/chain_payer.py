@@ -132,7 +132,7 @@ def rules(chain, fee, tokens):
 class ChainOffice(PayoutOffice):
     """Dora approves more than 1,000 of USDC or USDT, and no rule permits more than 10,000. Ann is on every chain."""
 
-    def load(self, *more, **names):
+    def load(self, *more, recipients=(), **names):
         tokens = ("USDC", "solana", str(USDC)), ("PYUSD", "solana", PYUSD), ("USD", "solana", USD)
         assets = [{"symbol": symbol, "chain": chain, "contract": contract, "decimals": 6}
                   for symbol, chain, contract in (*tokens, ("USDT", "tron", USDT))]
@@ -142,7 +142,7 @@ class ChainOffice(PayoutOffice):
         self.rules = self.members.load(
             self.instance, *RULES, *rules(Solana, "0.005 SOL", ["USDC", "PYUSD"]), *rules(Tron, "40 TRX", ["USDT"]),
             *more, approvers=[self.dora.entry], assets=NAMES["assets"] + assets,
-            addresses=NAMES["addresses"] + addresses, **names)
+            addresses=[*NAMES["addresses"], *addresses, *recipients], **names)
 
 
 class KeepingGateway(HostileGateway):

@@ -47,6 +47,7 @@ def test_a_signers_folder_of_version_12_opens_whole(office, payer):
     assert payer.start().signer.ask("payments")[1]["payments"] == found
     assert payer.payment(HASHES[2]) == found[6] and payer.refusal("invoice-1")["reason"] == "id_conflict"
     assert payer.order("by name")["reason"] == "older_rules"
+    shutil.rmtree(payer.state / f"rules-{office.members.quorum_key}")
     payer.pay("invoice-9", 9)
     assert payer.payment("invoice-9")["number"] == 9 and payer.paid() == [9]
 

@@ -42,14 +42,6 @@ struct RecipientTests {
         #expect(try judge(wallet, on: "solana", []).address.description == wallet)
     }
 
-    @Test("a look-alike gets a warning, also once it has a name of its own")
-    func warnings() throws {
-        let (known, twin) = (try entry(acme, on: "base"), "0x5290abababababababababababababababab9ee7")
-        #expect(try judge(twin, on: "base", [known]).warning != nil)
-        #expect(try judge("Twin", on: "base", [known, entry(twin, named: "Twin", on: "base")]).warning != nil)
-        #expect(try judge(acme, on: "base", [known]).warning == nil)
-    }
-
     @Test("matches count at both ends, as in the pair reported from DMM's loss")
     func bothEnds() {
         let pair = ["1B6rJ6ZKfZmkqMyBGe5KR27oWkEbQdNM7P", "1B6rJRfjTXwEy36SCs5zofGMmdv2kdZw7P"].map(plain)
@@ -123,12 +115,11 @@ struct RecipientTests {
     }
 
     private func entry(
-        _ text: String, named name: String = "Acme", on chain: String, memo: [UInt8]? = nil,
-        chainIDs: Set<ChainID>? = nil
+        _ text: String, on chain: String, memo: [UInt8]? = nil, chainIDs: Set<ChainID>? = nil
     ) throws -> Names.KnownAddress {
         let network = try #require(ChainName(chain)).network
         return Names.KnownAddress(
-            name, on: network, address: try address(text, on: chain), memo: memo, chainIDs: chainIDs)
+            "Acme", on: network, address: try address(text, on: chain), memo: memo, chainIDs: chainIDs)
     }
 
     private func judge(_ text: String, on chain: String, _ entries: [Names.KnownAddress]) throws -> Recipient {

@@ -29,9 +29,8 @@ struct NamedTransfer: Sendable {
     let name: String?
     let amount: Amount
     let asset: Currency
-    /// As ``Recipient`` has them.
+    /// As ``Recipient`` has it.
     var isInRules = false
-    var warning: String?
     /// The symbol of the chain's coin.
     var coin: String?
 
@@ -81,8 +80,7 @@ struct ChainNames: Sendable {
         let (units, asset) = try money(amount)
         return NamedTransfer(
             chain: chain, recipient: recipient.address, name: recipient.name, amount: units, asset: asset,
-            isInRules: recipient.isInRules, warning: recipient.warning,
-            coin: currencies.first { $0.contract == nil }?.symbol)
+            isInRules: recipient.isInRules, coin: currencies.first { $0.contract == nil }?.symbol)
     }
 
     /// Refuses a payment that was accepted under earlier rules, if its name or its symbol now means something else.
@@ -98,7 +96,7 @@ struct ChainNames: Sendable {
         throw SignerError(
             .failed, .notPermitted,
             "While the payment was waiting, the rules changed what its recipient name or asset symbol refers to.",
-            hint: "check the recipient and the asset, then send the payment with a new ID")
+            hint: "check the recipient and the asset, then correct the payment under the same ID")
     }
 
     private func money(_ node: JSONNode) throws -> (amount: Amount, asset: Currency) {

@@ -31,7 +31,9 @@ struct WrittenPayment: Sendable {
         to = try JSONNode(text: terms.to, named: "to").short()
         amount = try JSONNode(text: terms.amount, named: "amount").short()
         chain = try terms.chain.map { try JSONNode(text: $0, named: "chain").short() }
-        review = ReviewTerms(requiresApprovals: terms.requiresApprovals, sendsAgain: terms.sendsAgain)
+        var review = ReviewTerms(requiresApprovals: terms.requiresApprovals, sendsAgain: terms.sendsAgain)
+        review.corrects = terms.corrects
+        self.review = review
     }
 
     static func sender(_ address: String?) throws -> JSONNode? {
@@ -48,13 +50,18 @@ struct WrittenPayment: Sendable {
     ///
     /// - Parameter sender: the field `from`.
     func repeats(_ report: PaymentReport, from sender: JSONNode?, among payments: Payments) -> Bool {
-        let (summary, account) = (report.payment.summary, report.account)
         let isAsOrdered = !review.requiresApprovals || report.payment.review.requiresApprovals
+        guard report.isSettled || report.payment.continues(as: payments.caller) && isAsOrdered else { return false }
+        return hasWords(of: report, from: sender, among: payments)
+    }
+
+    /// The same, whatever has become of that payment.
+    func hasWords(of report: PaymentReport, from sender: JSONNode?, among payments: Payments) -> Bool {
+        let (summary, account) = (report.payment.summary, report.account)
         guard let served = payments.chains.first(where: { $0.owns(account) }),
             chain.map({ (try? $0.string()).flatMap(ChainName.init) == account.chain }) ?? true,
             (sender.map { try? account.chain.network.address(in: $0) } ?? served.context.payers[0].address)
                 == account.sender,
-            report.isSettled || report.payment.continues(as: payments.caller) && isAsOrdered,
             let text = try? to.string(), let amount = (try? amount.string()).flatMap(Self.plain)
         else { return false }
         let address = try? account.chain.network.address(in: to).description
@@ -75,14 +82,17 @@ struct PaymentTerms: Sendable {
     let payments: Payments
     let rules: VerifiedRules
 
+    /// All chains share one.
+    var doubts: RecipientDoubts { payments.chains[0].context.doubts }
+
     /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
     ///
     /// - Parameter deposit: a deposit address that a sweep holds, and that the order may name as its sender.
     func submit(_ order: PaymentOrder, from deposit: Payer? = nil) async throws -> PaymentReport {
         let (written, sender) = try (WrittenPayment(order.terms), WrittenPayment.sender(order.from))
-        var (warning, known): (String?, PaymentReport?) = (nil, nil)
+        var known: PaymentReport?
         do {
-            (warning, known) = try await pay(written, from: sender, toWallet: order.toWallet, deposit: deposit)
+            known = try await pay(written, from: sender, toWallet: order.toWallet, deposit: deposit)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
@@ -90,17 +100,16 @@ struct PaymentTerms: Sendable {
             else { throw error }
         }
         if known == nil { known = try await payments.report(withID: written.id) }
-        guard var report = known else {
+        guard let report = known else {
             throw SignerError(.failed, .internal, "The payment is missing from the journal.")
         }
-        report.warning = warning
         return await payments.withConfirmations(report)
     }
 
-    /// - Returns: a warning about the recipient, and the payment if its engine still has it.
+    /// - Returns: the payment, if its engine still has it.
     private func pay(
         _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?, deposit: Payer?
-    ) async throws -> (String?, PaymentReport?) {
+    ) async throws -> PaymentReport? {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written], adding: deposit)
         let (place, payer, names) = try choice.choose(for: written, from: sender)
         let named = try names.transfer(to: written.to, amount: written.amount, isOwnWallet: toWallet != nil)
@@ -110,7 +119,10 @@ struct PaymentTerms: Sendable {
         summary.list = written.list
         do {
             let resolved = try await payments.chains[place].accept(named, from: payer)
-            return (named.warning, try await resolved.pay(written.id, written.note, summary, written.review))
+            let report = try await resolved.pay(written.id, written.note, summary, written.review)
+            // It can wait a long time before its engine asks about the recipient.
+            if toWallet == nil { doubts.recent.add(named.recipient.description) }
+            return report
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.
             throw SignerError(
@@ -131,7 +143,7 @@ struct PaymentTerms: Sendable {
     }
 
     /// A node without a name is asked for its chain only if a payment may need it, because it may be down.
-    private func choice(
+    func choice(
         under rules: SigningRules, needing written: [WrittenPayment], adding deposit: Payer? = nil
     ) async -> ChainChoice {
         var options: [ChainChoice.Option] = []

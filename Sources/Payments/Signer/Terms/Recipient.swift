@@ -16,8 +16,6 @@ struct Recipient: Sendable {
     let name: String?
     /// Whether it has a name, or is on an allowlist.
     let isInRules: Bool
-    /// Set if it resembles another address in the rules.
-    var warning: String?
 }
 
 /// The recipients that the rules know on one chain.
@@ -27,7 +25,7 @@ struct KnownRecipients: Sendable {
     private let byName: [String: Names.KnownAddress]
     private let allowlisted: Set<Address>
     private let tokens: [Address]
-    private let lookAlikes: LookAlikes
+    private let byEnds: [AddressEnds: Address]
 
     init(_ names: Names, rules: [Rule], tokens: [Address], on chain: ChainName) {
         let entries = names.addresses.filter { $0.network == chain.network.name }
@@ -37,10 +35,23 @@ struct KnownRecipients: Sendable {
         self.tokens = tokens
         byName = Dictionary(entries.map { ($0.name, $0) }) { first, _ in first }
         allowlisted = Set(payees.map(\.address))
-        lookAlikes = LookAlikes(among: entries.map(\.address) + allowlisted)
+        let all = entries.map(\.address) + payees.map(\.address)
+        byEnds = Dictionary(all.map { (AddressEnds($0.description), $0) }) { first, _ in first }
     }
 
     func address(named name: String) -> Address? { byName[name].map { chain.address($0.address.bytes) } }
+
+    /// Whether the address is on an allowlist, or has a name for any chain of the network.
+    func contains(_ address: Address) -> Bool {
+        allowlisted.contains(address) || !names.entries(of: address, on: chain.network).isEmpty
+    }
+
+    /// The first of those addresses that has these ends.
+    func original(with ends: AddressEnds) -> Original? {
+        guard let address = byEnds[ends] else { return nil }
+        let name = names.entries(of: address, on: chain.network).first.map { Original.quoted($0.name) }
+        return Original(address: address.description, words: name ?? "an allowlisted recipient")
+    }
 
     /// Whether the rules give this name or address only for other chains.
     func isForOtherChains(_ node: JSONNode) -> Bool {
@@ -73,7 +84,7 @@ struct KnownRecipients: Sendable {
                 .outOfRange, "has letters of only one case, but Solana addresses are case-sensitive",
                 hint: "use the address exactly as the recipient gave it; a program may have changed its case")
         }
-        return Recipient(address: address, name: entry?.name, isInRules: isInRules, warning: warning(about: address))
+        return Recipient(address: address, name: entry?.name, isInRules: isInRules)
     }
 
     /// - Returns: the entry of a name, or all entries of an address.
@@ -97,12 +108,6 @@ struct KnownRecipients: Sendable {
         guard case .solana = chain.network.family else { return false }
         return !address.description.contains(where: \.isUppercase)
             || !address.description.contains(where: \.isLowercase)
-    }
-
-    private func warning(about address: Address) -> String? {
-        guard let other = lookAlikes.first(like: address) else { return nil }
-        let name = names.entries(of: other, on: chain.network).first.map { ForeignText.quoted($0.name) }
-        return "\(address) resembles \(name ?? "an allowlisted recipient") (\(other)), but is a DIFFERENT address."
     }
 
     private func wrongChain(of entry: Names.KnownAddress, _ node: JSONNode) -> RequestError {

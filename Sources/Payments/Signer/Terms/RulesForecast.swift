@@ -75,7 +75,7 @@ struct RulesForecast {
         let rule = rules.match(use, by: caller)?.rule
         let asksPeople = outcome.reason == .approvalRequired
         if review.requiresApprovals, rule != nil {
-            let cause = review.isHeldBySender ? "You hold it for approval." : Self.cause(ofHold: review)
+            let cause = Self.cause(ofHold: review)
             if asksPeople || outcome.reason == .notPermitted {
                 outcome.explanation = [cause, outcome.explanation].compactMap(\.self).joined(separator: " ")
             }
@@ -95,6 +95,9 @@ struct RulesForecast {
     }
 
     private static func cause(ofHold review: Review) -> String {
+        if review.doubt != nil { return "There is a doubt about its recipient." }
+        if review.earlierTerms != nil { return "It's a correction." }
+        if review.isHeldBySender { return "You hold it for approval." }
         if review.wasRejectedAlone { return "This ID was rejected before." }
         guard let rejection = review.sentAfter else { return "This ID has waited for approval before." }
         return "\(ForeignText.quoted(rejection.name)) rejected this list, so it's marked as sent again."

@@ -32,6 +32,7 @@ final class VerifiedRules: Sendable {
     /// Keeps the highest version across restarts; nil if the signer has no place for its journal.
     private let directory: String?
     private let clock: any SignerClock
+    private let history: NameHistory
     private let last = Mutex<Sight?>(nil)
     private let lastNames = Mutex<[ChainName: (mark: RulesMark, names: ChainNames)]>([:])
 
@@ -39,6 +40,7 @@ final class VerifiedRules: Sendable {
         self.client = client
         self.directory = directory
         self.clock = clock
+        history = NameHistory(at: client.gateway, directory: directory, clock: clock)
     }
 
     /// The rules that the gateway had at most a second ago.
@@ -60,6 +62,23 @@ final class VerifiedRules: Sendable {
             try known.requireValid(at: clock.now.milliseconds)
             return known
         }
+    }
+
+    /// nil for a signer that verifies nothing, and for a trial that has no rules yet. Any other enclave signs nothing
+    /// without them.
+    func ifAny(fresh needsFresh: Bool) async throws -> SigningRules? {
+        guard let trust = client.trust else { return nil }
+        do {
+            return needsFresh ? try await fresh() : try await recent()
+        } catch let error as SignerError where error.reason == Reason.rulesRequired.rawValue {
+            guard case .trial = trust.manifest.level, last.withLock({ $0 == nil }) else { throw error }
+            return nil
+        }
+    }
+
+    /// All that these rules and the earlier ones have named.
+    func names(before rules: SigningRules) async throws -> EarlierNames {
+        try await history.names(before: rules, under: trust().manifest)
     }
 
     /// The names of ``recent()``.
@@ -109,6 +128,7 @@ final class VerifiedRules: Sendable {
         try last.withLock { last in
             try Self.require(rules, notOlderThan: last?.rules.version ?? 0)
             try record(rules)
+            if last?.rules.mark != rules.mark { history.record(rules, in: answer.body, under: trust.manifest) }
             last = Sight(rules: rules, answer: answer.body, time: time)
         }
         return rules
@@ -148,10 +168,14 @@ final class VerifiedRules: Sendable {
             hint: "ask a member to run renclave rules load; if that version is active, do not trust this gateway")
     }
 
+    static func folder(for rules: SigningRules, in directory: String) -> String {
+        Directory.path(of: "rules-\(Hex.encode(rules.quorumKey))", in: directory)
+    }
+
     /// Each version is an empty file, `rules-FINGERPRINT/VERSION`, so signers that share the folder lose nothing.
     private func record(_ rules: SigningRules) throws {
         guard let directory else { return }
-        let folder = Directory.path(of: "rules-\(Hex.encode(rules.quorumKey))", in: directory)
+        let folder = Self.folder(for: rules, in: directory)
         let highest = Directory.files(in: folder).compactMap { UInt64($0) }.max() ?? 0
         try Self.require(rules, notOlderThan: highest)
         guard rules.version > highest else { return }
