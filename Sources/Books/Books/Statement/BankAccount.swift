@@ -82,7 +82,7 @@ extension ChainBooks {
         if row.outcome == .paid, flow.amount != .zero {
             let amount = number(flow.amount, of: flow.asset)
             lines.append((key(flow.from, flow.asset), line("-\(amount)", payee: label(of: flow.to) ?? flow.to)))
-            lines.append((key(flow.to, flow.asset), line(amount, payee: label(of: flow.from) ?? flow.from)))
+            lines.append((key(flow.to, flow.asset), line(amount, payee: label(ofSenderIn: row) ?? flow.from)))
         }
         if let fee = row.fee, fee != .zero {
             lines.append((key(flow.from, Flow.coin), line("-\(number(fee, of: Flow.coin))", payee: "Network fee")))

@@ -80,8 +80,8 @@ struct StatementPage {
         try file.write("<div class=\"wide\"><table><thead><tr>\(cells.joined())</tr></thead>\n")
     }
 
-    private func party(_ address: String?, _ books: ChainBooks) -> String {
-        "<td>\(books.label(of: address)?.html ?? "")<code>\(address?.html ?? "")</code></td>"
+    private func party(_ address: String?, label: String?) -> String {
+        "<td>\(label?.html ?? "")<code>\(address?.html ?? "")</code></td>"
     }
 
     private func writeList(_ title: String, _ lines: [String]) throws {
@@ -184,7 +184,8 @@ struct StatementPage {
         let approvers = row.logged.map { $0.approvers.isEmpty ? "not required" : $0.approvers.joined(separator: ", ") }
         return """
             <tr><td>\(zone.text(row.time))<code>\(books.chain.description.html)</code></td>\
-            \(party(row.flow.from, books))\(party(row.flow.to, books))\
+            \(party(row.flow.from, label: books.label(ofSenderIn: row)))\
+            \(party(row.flow.to, label: books.label(of: row.flow.to)))\
             <td class="n">\(books.money(row.flow.amount, of: row.flow.asset).html)</td>\
             <td class="n">\(row.fee.map { books.money($0, of: Flow.coin).html } ?? "")</td><td>\(outcome)</td>\
             <td>\(approvers?.html ?? "")</td><td>\(texts)<code>\(row.transaction?.html ?? "")</code></td></tr>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
 import Networks
 
@@ -39,6 +40,8 @@ struct StatementRow: Sendable {
     let block: Int64?
     let logged: LoggedTransaction?
     let entry: String?
+    /// For money from a stranger whose address has the ends of a recipient or a named wallet: that address.
+    var imitated: String?
 }
 
 extension ChainBooks {
@@ -47,6 +50,7 @@ extension ChainBooks {
         var isMined = [Bool](repeating: false, count: log.transactions.count)
         // What each mined nonce means for the other transactions that have it.
         var usedNonces: [String: [Int64: StatementRow.Outcome]] = [:]
+        let originals = originalsByEnds
         for (execution, cause) in zip(history?.executions ?? [], causes) {
             var ofOthers = StatementRow.Outcome.replaced
             if case .logged(let place) = cause {
@@ -56,7 +60,12 @@ extension ChainBooks {
             if let signer = execution.signer, let nonce = execution.nonce {
                 usedNonces[signer, default: [:]][nonce] = ofOthers
             }
-            for row in rows(of: execution, cause) { try take(row) }
+            for var row in rows(of: execution, cause) {
+                if row.kind == .incoming, let sender = row.flow.from, log.recipients[sender] == nil {
+                    row.imitated = originals[AddressEnds(sender)].flatMap { $0 == sender ? nil : $0 }
+                }
+                try take(row)
+            }
         }
         for (transaction, isMined) in zip(log.transactions, isMined) where !isMined && period.contains(transaction.time)
         {
@@ -70,6 +79,20 @@ extension ChainBooks {
                         entry: transaction.entry))
             }
         }
+    }
+
+    /// Of two recipients with the same ends, the first is the original.
+    private var originalsByEnds: [AddressEnds: String] {
+        var originals: [AddressEnds: String] = [:]
+        func add(_ address: String) {
+            if originals[AddressEnds(address)] == nil { originals[AddressEnds(address)] = address }
+        }
+        for address in wallets.keys.filter({ role(of: $0) == .named }).sorted() { add(address) }
+        for address in log.recipients.keys.sorted() { add(address) }
+        for transaction in log.transactions {
+            for case let address? in transaction.flows.map(\.to) where !isOwn(address) { add(address) }
+        }
+        return originals
     }
 
     private static func orNothing(_ flows: [Flow], from payer: String?) -> [Flow] {
@@ -106,6 +129,11 @@ extension ChainBooks {
     /// The label of one of the quorum's addresses, or a recipient's name in the rules.
     func label(of address: String?) -> String? {
         address.flatMap { address in wallets[address].flatMap { $0.isEmpty ? nil : $0 } ?? log.recipients[address] }
+    }
+
+    /// Thieves send dust from a look-alike, so that someone copies its address from a statement.
+    func label(ofSenderIn row: StatementRow) -> String? {
+        row.imitated.map { "LOOK-ALIKE of \(label(of: $0) ?? $0)" } ?? label(of: row.flow.from)
     }
 
     /// In whole units.

@@ -154,7 +154,7 @@ extension ChainBooks {
         var cells: [CSVForm.Cell] = [
             .time(row.time), .plain(chain.word), .plain(row.kind.rawValue), .plain(row.outcome.rawValue),
         ]
-        cells += [.text(flow.from, isAddress: true), .text(label(of: flow.from))]
+        cells += [.text(flow.from, isAddress: true), .text(label(ofSenderIn: row))]
         cells += [.text(flow.to, isAddress: true), .text(label(of: flow.to))]
         cells += [.text(unit(of: flow.asset).symbol), .number(amount)]
         cells += [
