@@ -72,7 +72,7 @@ struct Governance: Sendable {
         case .freeze: freezesByText.merge([event.text: shown], uniquingKeysWith: Self.earlier)
         case .export: addExport(event)
         case .signature: addCharges(of: event, in: run)
-        case .start, .grant, .approval, .refusal, .wait, .rejection, .actions, .count: break
+        case .start, .grant, .approval, .refusal, .wait, .rejection, .stop, .actions, .count: break
         }
     }
 
