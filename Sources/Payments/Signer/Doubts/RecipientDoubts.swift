@@ -35,7 +35,7 @@ struct RecipientDoubts: Sendable {
 
     /// For a payment that is about to be signed; nil if there is no doubt.
     func doubt(about question: RecipientQuestion, on chain: ChainName) async throws -> String? {
-        guard let active = try await rules.ifAny(fresh: question.needsFreshRules) else { return nil }
+        let active = try await rules.ifAny(fresh: question.needsFreshRules)
         guard let address = chain.address(written: question.address) else {
             throw SignerError(.failed, .internal, "The payment's recipient is not a valid address.")
         }
@@ -45,7 +45,9 @@ struct RecipientDoubts: Sendable {
     }
 
     /// For the rows of a list, in their order.
-    func doubts(about recipients: [(Address, ChainName)], under active: SigningRules) async throws -> [String?] {
+    ///
+    /// - Parameter active: nil without verified rules. Then only earlier recipients count.
+    func doubts(about recipients: [(Address, ChainName)], under active: SigningRules?) async throws -> [String?] {
         var doubts = [String?](repeating: nil, count: recipients.count)
         var strangers: [(row: Int, resemblance: Resemblance)] = []
         var firstRows: [AddressEnds: String] = [:]
@@ -68,8 +70,9 @@ struct RecipientDoubts: Sendable {
     }
 
     private func findings(
-        about recipients: [(Address, ChainName)], under active: SigningRules
+        about recipients: [(Address, ChainName)], under active: SigningRules?
     ) async throws -> [Finding] {
+        guard let active else { return recipients.map { _ in .stranger(like: nil) } }
         var findings: [Finding] = []
         var lookups: [Network: (earlier: EarlierNames, wallets: [AddressEnds: [Original]])] = [:]
         for (address, chain) in recipients {
