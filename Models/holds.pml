@@ -9,9 +9,14 @@
 //
 // Assumed: the gateway is honest, and keeps its requests and rejections. The simulation has their expiry.
 // Not modeled: slots and the chain, which payments.pml has, and a sender's own wish for approvals.
+//
+// With STOPS=1, two callers with a journal each pay one ID, and people stop it. That story is at the end.
 
 #ifndef FAULT
 #define FAULT 0
+#endif
+#ifndef STOPS
+#define STOPS 0
 #endif
 
 // The first two are how release 0.3 behaved.
@@ -22,6 +27,9 @@
 #define PASSING_CONDITION_HOLDS (FAULT == 5)
 
 mtype = { none, open, approved, rejected, withdrawn };
+
+#if !STOPS
+
 mtype = { idle, checking, cleared, requested };
 mtype = { signs, waits, refuses };
 
@@ -152,3 +160,148 @@ end:
     }
     od
 }
+
+#else
+
+// What a person stops stays stopped: StopOrder.swift in the enclave, and KeptStops.swift and LogFence.swift in the
+// gateway. A sender cancels, corrects or holds the ID at either journal, and an approver rejects either caller's
+// request. A journal is restored without notice, responses get lost, and the gateway forgets its whole inbox. A program
+// without a journal asks for the ID too.
+//
+// Assumed: the audit log is complete and readable. journals.pml has the fence's turns, handovers and gaps.
+
+// The first three are how the signer behaved before the log had stops.
+#define STOP_STAYS_IN_JOURNAL (FAULT == 6)
+#define REJECTION_IS_BY_CALLER (FAULT == 7)
+#define RESTORE_STOPS_WAITING (FAULT == 8)
+#define STOP_KEEPS_FLOOR (FAULT == 9)
+#define STOP_SKIPS_FENCE (FAULT == 10)
+#define REPORTS_BEFORE_LOG (FAULT == 11)
+#define OLD_APPROVALS_COUNT (FAULT == 12)
+#define FORGETS_WITHOUT_RAISE (FAULT == 13)
+#define GATEWAY_IGNORES_STOPS (FAULT == 14)
+#define OTHER_REQUEST_SURVIVES (FAULT == 15)
+
+// Sets of facts.
+#define SIGNED 1
+#define CANCELLED 2
+#define CORRECTED 4
+#define HELD 8
+#define REJECTED(caller) (16 << (caller))
+#define REJECTIONS 48
+#define COUNTS_FOR(caller) (REJECTION_IS_BY_CALLER -> 15 | REJECTED(caller) : 63)
+
+// The log, and what the gateway's inbox has.
+byte logged, kept;
+mtype asked[2] = none;
+// Each journal's facts, the stop that it has stored for the log, and whether its position reaches the floor.
+byte known[2], wish[2];
+bit hasRead[2], isPaused;
+// What people were told, since the gateway last forgot, and whether a request is younger than all that ends requests.
+byte told, toldLately;
+bit isFresh[2];
+hidden byte isCancelKept, isReleasedByPeople, isHeldForCause, isToldTruly;
+
+#define IS_OPEN(j) (!(known[j] & (SIGNED | CANCELLED)) && wish[j] == 0)
+#define NEEDS_PEOPLE(j) ((known[j] | kept) & COUNTS_FOR(j) || j == 0 && isPaused)
+
+inline raise() { hasRead[0] = 0; hasRead[1] = 0 }
+
+inline withdraw(j) { asked[j] = none; isFresh[j] = 0 }
+
+inline tell(fact) {
+    isToldTruly = !(logged & SIGNED);
+    assert(isToldTruly);
+    told = told | fact;
+    toldLately = toldLately | fact;
+    if :: fact != HELD -> isFresh[0] = 0; isFresh[1] = 0 :: else fi
+}
+
+// The response can be lost, and the journal then has to read what it has caused.
+inline respond(j, fact) { if :: known[j] = known[j] | fact; wish[j] = 0; hasRead[j] = 1 :: skip fi }
+
+inline sign(j, usesApprovals) {
+    isCancelKept = !(told & CANCELLED);
+    isReleasedByPeople = told == 0 || usesApprovals && isFresh[j];
+    assert(isCancelKept);
+    assert(isReleasedByPeople);
+    logged = logged | SIGNED;
+    raise();
+    respond(j, SIGNED)
+}
+
+inline store(j, fact) {
+    wish[j] = fact;
+    if :: REPORTS_BEFORE_LOG || STOP_STAYS_IN_JOURNAL -> told = told | fact :: else fi
+}
+
+active [2] proctype Journal() {
+end:
+    do
+    // A stop that finds the ID signed has come too late, and the journal says so.
+    :: d_step {
+        !hasRead[_pid] ->
+        known[_pid] = known[_pid] | logged & COUNTS_FOR(_pid);
+        wish[_pid] = (known[_pid] & SIGNED -> 0 : wish[_pid]);
+        hasRead[_pid] = 1
+    }
+    :: atomic { IS_OPEN(_pid) && hasRead[_pid] && !NEEDS_PEOPLE(_pid) -> sign(_pid, 0) }
+    :: d_step {
+        IS_OPEN(_pid) && hasRead[_pid] && NEEDS_PEOPLE(_pid) && asked[_pid] == none ->
+        isHeldForCause = (logged | known[_pid]) != 0;
+        assert(isHeldForCause);
+        asked[_pid] = open; isFresh[_pid] = 1
+    }
+    :: atomic { IS_OPEN(_pid) && hasRead[_pid] && asked[_pid] == approved -> sign(_pid, 1) }
+    // The budget is short.
+    :: d_step { IS_OPEN(_pid) && hasRead[_pid] && asked[_pid] == none -> asked[_pid] = open; isFresh[_pid] = 1 }
+    :: d_step { IS_OPEN(_pid) -> store(_pid, CANCELLED) }
+    :: d_step { IS_OPEN(_pid) && !(logged & CORRECTED) -> store(_pid, CORRECTED) }
+    :: d_step { IS_OPEN(_pid) && !(logged & HELD) -> store(_pid, HELD) }
+    :: atomic {
+        wish[_pid] != 0 && (hasRead[_pid] || STOP_SKIPS_FENCE) && !STOP_STAYS_IN_JOURNAL ->
+        // A repeat ends no request.
+        if
+        :: !(kept & wish[_pid]) ->
+            tell(wish[_pid]);
+            if :: wish[_pid] != HELD && !OLD_APPROVALS_COUNT -> withdraw(0); withdraw(1) :: else fi
+        :: else
+        fi;
+        logged = logged | wish[_pid];
+        kept = kept | wish[_pid];
+        if :: !STOP_KEEPS_FLOOR -> raise() :: else fi;
+        respond(_pid, wish[_pid])
+    }
+    :: d_step { _pid == 0 -> known[0] = 0; wish[0] = 0; hasRead[0] = 0; isPaused = RESTORE_STOPS_WAITING }
+    :: d_step { asked[_pid] == open -> asked[_pid] = approved }
+    :: d_step {
+        asked[_pid] != none && !(logged & SIGNED) ->
+        tell(REJECTED(_pid));
+        logged = logged | REJECTED(_pid);
+        kept = kept | REJECTED(_pid);
+        withdraw(_pid);
+        if :: !OTHER_REQUEST_SURVIVES -> withdraw(1 - _pid) :: else fi
+    }
+    od
+}
+
+active proctype Gateway() {
+end:
+    do
+    // Its inbox expires or is emptied. A restart outdates all positions, and so does each day.
+    :: d_step {
+        kept = 0; toldLately = 0; withdraw(0); withdraw(1);
+        if :: !FORGETS_WITHOUT_RAISE -> raise() :: else fi
+    }
+    // Only the gateway stands between the second caller's program and a signature.
+    :: d_step {
+        !(kept & COUNTS_FOR(1) & (GATEWAY_IGNORES_STOPS -> REJECTIONS : 63)) && told == toldLately ->
+        isReleasedByPeople = toldLately == 0;
+        assert(isReleasedByPeople);
+        logged = logged | SIGNED;
+        raise()
+    }
+    od
+}
+
+#endif

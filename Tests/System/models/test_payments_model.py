@@ -120,3 +120,16 @@ def test_only_people_release_a_held_payment_or_a_rejected_list():
 def test_a_planted_fault_in_a_hold_is_caught(fault):
     broken = "isHeldForCause" if fault == 5 else "isReleasedByPeople"
     assert check("holds", optimization=0, depth=100_000, FAULT=fault).violation == f"assertion violated {broken}"
+
+
+def test_what_a_person_stops_stays_stopped():
+    result = check("holds", optimization=0, STOPS=1)
+    print(f"{result.states} states")
+    assert result.violation is None
+
+
+@pytest.mark.parametrize("fault", only_long(list(range(6, 16))) or [6, 7])
+def test_a_planted_fault_in_a_stop_is_caught(fault):
+    broken = {6: "isCancelKept", 8: "isHeldForCause", 9: "isCancelKept", 10: "isToldTruly", 11: "isCancelKept"}
+    violation = check("holds", optimization=0, STOPS=1, FAULT=fault).violation
+    assert violation == f"assertion violated {broken.get(fault, 'isReleasedByPeople')}"
