@@ -136,6 +136,8 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     inbox.reject(request, dora, "Northwind has sent a corrected invoice")
     company.call("/sign", payment(6000, 2) | {"payment_id": "INV-7"}, "withdrawn", is_caller=True)
     company.call("/inbox/withdraw", {"payment_ids": ["INV-7"]}, is_caller=True)
+    company.call("/stops", {"seed_type": "hot", "seed_data": "1", "chain": "ethereum", "chain_id": "8453",
+                            "stops": [{"payment_id": "INV-7", "kind": "cancel", "terms": NONCE}]}, is_caller=True)
     wait_until("the peer has a copy", lambda: "POST /inbox/copies" in EXCHANGES)
     company.call("/passkeys", PasskeyHolder("fay").entry)
     company.call("/passkeys")

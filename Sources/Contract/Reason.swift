@@ -86,6 +86,7 @@ package enum Reason: String, CaseIterable, Sendable {
     case noGrant = "no_grant"
     case frozen
     case rejected
+    case paymentStopped = "payment_stopped"
     case unknownRequest = "unknown_request"
     case requestClosed = "request_closed"
     case unknownProposal = "unknown_proposal"
@@ -126,7 +127,7 @@ package enum Reason: String, CaseIterable, Sendable {
             400
         case .tokenRequired, .badToken, .callerRequired, .badCaller: 401
         case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired, .overBudget, .noGrant, .frozen,
-            .rejected:
+            .rejected, .paymentStopped:
             403
         case .notFound, .noManifest, .noGenesis, .unknownRequest, .unknownProposal: 404
         case .methodNotAllowed: 405

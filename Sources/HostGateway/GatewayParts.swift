@@ -95,11 +95,12 @@ struct GatewayParts {
         webhook = try settings.webhook.map { settings throws(FileProblem) in
             try Webhook(settings, on: eventLoopGroup, registry: registry, logger: logger)
         }
-        inbox = SharedInbox(store: store, enclave: enclave, gateway: identifier, webhook: webhook)
+        signerReports = SharedReports(store: store)
+        let notices = webhook.map { [signerReports] in InboxNotices($0, reports: signerReports) }
+        inbox = SharedInbox(store: store, enclave: enclave, gateway: identifier, log: file, notices: notices)
         proposals = SharedProposals(store: store, enclave: enclave, freeze: freeze, webhook: webhook)
         uploads = SharedUploads(store: store, lock: lock)
         history = RulesHistory(store: store)
-        signerReports = SharedReports(store: store)
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
             history: history, hadKey: file?.last != nil)

@@ -45,6 +45,7 @@ extension WalletResult: FlatMessage {
         (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
         rehearsed = try fields.readOptional()
         (paymentID, list) = try (fields.readOptionalText(), fields.readOptionalText())
+        payer = try fields.readOptionalText()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -53,7 +54,7 @@ extension WalletResult: FlatMessage {
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
         try fields.append(optional: rehearsed, fields.write)
-        for text in [paymentID, list] { fields.append(optional: text) { fields.append($0) } }
+        for text in [paymentID, list, payer] { fields.append(optional: text) { fields.append($0) } }
     }
 }
 

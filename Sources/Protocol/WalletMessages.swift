@@ -11,6 +11,7 @@ package struct WalletRequest: Codable, Equatable, Sendable {
         case namedAddress = "/wallets/address"
         case account = "/derive-account"
         case sign = "/sign"
+        case stop = "/stops"
     }
 
     package let call: Call
@@ -42,6 +43,8 @@ package struct WalletResult: Codable, Equatable, Sendable {
     package var paymentID: String?
     /// The same for its `list`.
     package var list: String?
+    /// The address that pays, for a request with a `payment_id`, and for stops.
+    package var payer: String?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
         self.decision = decision

@@ -14,7 +14,7 @@ import VectorKit
 struct InboxTests {
     static func entry(
         _ number: Int, key: UInt8? = nil, caller: String = "c", at time: Int64 = 0, run: UInt8? = nil, padding: Int = 0,
-        paymentID: String? = nil, validUntil: Int64 = 1000
+        paymentID: String? = nil, validUntil: Int64 = 1000, from payer: String? = nil
     ) throws -> InboxEntry {
         var text = ApprovalText()
         (text.quorumKey, text.hash) = (Array(repeating: 0, count: 32), Array(repeating: 0, count: 32))
@@ -22,6 +22,7 @@ struct InboxTests {
         text.paymentID = paymentID
         text.flexible = run.map { .init(identifier: "i", run: Array(repeating: $0, count: 16)) }
         text.details = [.init(label: "", text: String(repeating: "x", count: padding))]
+        if let payer { text.summary = [.init(label: "Chain", text: "solana"), .init(label: "From", text: payer)] }
         let name = number.littleEndianBytes + 0.littleEndianBytes
         let request = InboxRequest(
             identifier: name, key: key.map { Array(repeating: $0, count: 32) } ?? name + name, text: text.bytes,

@@ -39,6 +39,16 @@ struct LogFloorsTests {
         }
     }
 
+    @Test("a position is outdated within a day, so a journal reads a rejection before the inbox forgets it")
+    func daily() {
+        var floors = LogFloors(gateway: "7")
+        let claim = Self.claim(floors.position)
+        for (time, isAccepted): (Int64, Bool) in [(5, true), (86_400_004, true), (86_400_005, false)] {
+            floors.outdateOldPositions(at: time)
+            #expect(floors.accepts(claim) == isAccepted && floors.accepts(Self.claim(floors.position)))
+        }
+    }
+
     @Test("an admitted request that the enclave doesn't respond to raises the floor")
     func timeout() throws {
         var floors = LogFloors(gateway: "7")

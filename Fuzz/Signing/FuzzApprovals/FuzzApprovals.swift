@@ -40,10 +40,14 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     _ = try? Passkey(JSONNode(parsing: bytes))
     if let text = try? ApprovalText(bytes) {
         precondition(text.bytes == bytes)
+        precondition(text.payer?.address.contains(" ") != true)
         if let payment = PlainPayment(text) {
             precondition(PaymentHeadline(of: text)?.isPlain == true)
             precondition(payment.money.amount + payment.fee.amount >= payment.money.amount)
         }
+    }
+    if let stops = try? JSONBody(bytes, StopCall.call.request)[StopCall.stops].map({ try PaymentStop($0) }) {
+        precondition(Array(stops.pages(ofBytes: 1024).joined()) == stops)
     }
     if var entry = try? InboxEntry(JSONBody(bytes, InboxEntry.fields)) {
         entry.isStale = entry.state == .stale

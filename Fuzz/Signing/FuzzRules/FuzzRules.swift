@@ -54,6 +54,9 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
 private func signTwice(_ entry: LoggedEntry) {
     var (reader, book) = (SignatureReader(), PaymentBook())
     precondition(entry.nonce ?? 0 < 1 << 61)
+    for stop in entry.stopsJSON.compactMap({ PaymentStop(logged: $0) }) {
+        precondition(PaymentStop(logged: stop.json) == stop)
+    }
     guard let signature = reader.add(entry) else { return }
     for _ in 1...2 { book.add(signature, isWanted: true) }
     precondition(book.payments.allSatisfy { $0.signatures.count == 2 && $0.doubts.isEmpty })

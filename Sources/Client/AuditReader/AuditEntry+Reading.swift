@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import AuditLog
+package import Contract
 import Intent
 import Networks
 package import SignedOperations
@@ -13,6 +14,9 @@ extension LoggedEntry {
         let approver = event.kind == .approval ? EntryPhrase.approver(in: event.text) : nil
         self.init(entry.json, time: event.time, approver: approver)
     }
+
+    /// Empty unless it's an entry of stops, which are from its ``payer``.
+    package var stops: [PaymentStop] { stopsJSON.compactMap { PaymentStop(logged: $0) } }
 
     /// The wallet's name, and the mark of an imported key; nil if it has neither.
     package var walletWords: String? {

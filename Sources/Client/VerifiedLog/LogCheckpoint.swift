@@ -79,6 +79,8 @@ package struct LogCheckpoint {
     }
 
     private static func uses(in entry: LoggedEntry, _ facts: AuditFacts) -> [[String?]] {
+        // A journal that has missed the period can lack a stop or a rejection, even if nothing was signed in it.
+        if facts.payer != nil, let payer = entry.payer { return [[payer.chain, payer.chainID, payer.address]] }
         guard entry.part != nil, entry.signingKind != .message, let payer = entry.payer else { return [] }
         let chain: [String?] = [payer.chain, payer.chainID, entry.signingKind?.rawValue]
         let subjects: [String?] = [payer.address, facts.toWallet?.text("address")] + entry.movements.map(\.asset)

@@ -207,7 +207,7 @@ package enum WalletCalls {
 
     private static let sourceReasons: [Reason] =
         [.wrongState, .badWallet, .badPhrase, .sealedSeedRequired] + .anyCaller
-    private static let pathReasons = sourceReasons + [.unknownChain, .badPath, .pathTooDeep, .pathNotHardened]
+    static let pathReasons = sourceReasons + [.unknownChain, .badPath, .pathTooDeep, .pathNotHardened]
 
     private static func body(_ fields: [any DeclaredField]) -> Call.Body {
         .required(Fields(sourceFields.all + fields))
@@ -290,12 +290,12 @@ package enum WalletCalls {
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
                 answer.explanation, answer.condition, WaitingCause.field, answer.inboxRequest, answer.progress,
-                PaymentRequest.list, ListRejection.field, answer.position,
+                PaymentRequest.list, ListRejection.field, StopCall.stopped, answer.position,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
             .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
-            .overBudget, .noGrant, .clockWentBack, .rejected, .logUnread,
+            .overBudget, .noGrant, .clockWentBack, .rejected, .paymentStopped, .logUnread,
         ] + .anyOperation,
         roles: [.seed], needsEntry: true)
 }
@@ -310,6 +310,7 @@ extension WalletRequest.Call {
         case .namedAddress: WalletCalls.namedAddress
         case .account: WalletCalls.account
         case .sign: WalletCalls.sign
+        case .stop: StopCall.call
         }
     }
 }

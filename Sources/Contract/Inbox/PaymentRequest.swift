@@ -4,7 +4,8 @@
 import Protocol
 package import TextFormats
 
-/// An inbox request for a caller's `payment_id`, as the gateway reports it to that caller.
+/// An inbox request with a `payment_id`, as the gateway reports it to its caller, and to others that pay from the same
+/// address.
 package struct PaymentRequest: Equatable, Sendable {
     /// Who rejected a request, and why.
     package struct Rejection: Equatable, Sendable {
@@ -30,6 +31,8 @@ package struct PaymentRequest: Equatable, Sendable {
         let listTime = ListRejection.time.optional
         let isPassing = Field(
             "passing", Truth().optional, "True if only a high fee or a missing grant made the request wait.")
+        let otherCaller = Field(
+            "other_caller", Text().optional, "Present if another caller has made the request, for the same address.")
     }
 
     /// The fields of one request.
@@ -37,12 +40,17 @@ package struct PaymentRequest: Equatable, Sendable {
     /// In the response of `POST /sign`.
     package static let list = Field(
         "payment_requests", List(Object(fields)).optional,
-        "The inbox's requests with this caller's `payment_id`. A signature has it only if one of them was rejected.")
+        """
+        The inbox's requests with this `payment_id`, by this caller or from this address. A signature has it only if \
+        one of them was rejected.
+        """)
 
     package let identifier: [UInt8]
     package let note: String?
     package let rejection: Rejection?
     package let isPassing: Bool
+    /// nil if the caller that gets the report has made it.
+    package var otherCaller: String?
 
     package init(_ identifier: [UInt8], note: String?, rejection: Rejection?, isPassing: Bool = false) {
         self.identifier = identifier
@@ -59,6 +67,7 @@ package struct PaymentRequest: Equatable, Sendable {
         let listTime = try body[keys.listTime]
         rejection = try body[keys.name].map { Rejection(name: $0, reason: reason, listTime: listTime) }
         isPassing = try body[keys.isPassing] ?? false
+        otherCaller = try body[keys.otherCaller]
     }
 
     /// Writes its fields.
@@ -70,6 +79,7 @@ package struct PaymentRequest: Equatable, Sendable {
         object.write(keys.reason, rejection?.reason)
         object.write(keys.listTime, rejection?.listTime)
         object.write(keys.isPassing, isPassing ? true : nil)
+        object.write(keys.otherCaller, otherCaller)
     }
 }
 
@@ -84,7 +94,7 @@ package struct ListRejection: Equatable, Sendable {
     /// In the response of `POST /sign`.
     package static let field = Field(
         "list_rejection", Object(Fields([name, reason, time])).optional,
-        "The last rejection of this caller's whole `list`, for three days.")
+        "The last rejection of this whole `list`, by caller or paying address, for three days.")
 
     package let name: String
     package let reason: String

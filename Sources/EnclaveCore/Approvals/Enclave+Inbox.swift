@@ -70,6 +70,7 @@ extension Enclave {
         facts.requestKey = text.requestKey
         facts.rejectedBy = name
         facts.rejectionReason = reason
+        facts.payer = text.payer?.json
         let words = "\(name) rejected the request \(Hex.encode(Array(digest.prefix(16))))"
         var event = AuditEvent(.rejection, at: wallMilliseconds, words, decision, facts: facts)
         event.repeatKey = SHA256.digest(digest + Array(name.utf8))

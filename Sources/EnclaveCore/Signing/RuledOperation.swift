@@ -190,8 +190,7 @@ struct RuledOperation {
     private func requirement(skipping first: SigningRules.Match, for rule: Rule) -> WaitingCause? {
         guard approvals.areRequired, first.rule.approvals == 0 else { return nil }
         if let shortage = shortage(of: first), case .overBudget = shortage { return shortage.cause }
-        let text = "The caller requires approvals. A signer does that once a payment has waited for them."
-        return WaitingCause(.approvalRequired, rule: rule.name, text)
+        return WaitingCause(.approvalRequired, rule: rule.name, "The sender asked for approval.")
     }
 
     /// nil if no earlier rule is for this caller and this chain.

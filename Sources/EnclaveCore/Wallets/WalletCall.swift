@@ -20,6 +20,7 @@ struct WalletCall: Sendable {
         case account(Network, DerivationPath)
         /// The content is read later, because that can take long.
         case sign(SigningRequest)
+        case stop(StopOrder)
     }
 
     let source: WalletSource
@@ -75,7 +76,7 @@ struct WalletCall: Sendable {
     /// Whether rules decide on it, perhaps in a dry run.
     var isJudged: Bool {
         switch task {
-        case .sign, .export: true
+        case .sign, .export, .stop: true
         case .create, .addresses, .account: false
         }
     }
@@ -114,6 +115,7 @@ struct WalletCall: Sendable {
             if let curve { try network.require(curve: curve) }
             return .addresses(network, path ?? network.defaultPath, count: try body[keys.count], curve: curve)
         case .sign: return .sign(try SigningRequest(body))
+        case .stop: return .stop(try StopOrder(body))
         }
     }
 }

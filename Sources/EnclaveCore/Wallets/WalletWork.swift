@@ -51,7 +51,7 @@ final class WalletWork: Sendable {
     /// The work apart from opening the wallet.
     func effort() throws -> Effort {
         switch call.task {
-        case .create, .export, .account: return .medium
+        case .create, .export, .account, .stop: return .medium
         case .addresses(_, _, let count, _): return count == nil ? .small : .medium
         case .sign:
             guard let signable else { return .large }
@@ -74,7 +74,7 @@ final class WalletWork: Sendable {
         switch call.task {
         case .create(let label): try done(create(label: label, &scratch))
         case .export(let recipient): try export(to: recipient, &scratch)
-        case .addresses, .account, .sign:
+        case .addresses, .account, .sign, .stop:
             try outcome(with: opener.wallet(&scratch), paying: recipient?.wallet(&scratch))
         }
     }
@@ -85,6 +85,7 @@ final class WalletWork: Sendable {
             try done(addresses(of: wallet, on: network, from: path, count: count, curve: curve))
         case .account(let network, let path): try done(account(of: wallet, on: network, at: path))
         case .sign(let request): try sign(request, with: wallet, paying: paid)
+        case .stop(let order): try record(order, with: wallet)
         case .create, .export: throw EnclaveError(.internalFailure)
         }
     }
@@ -95,10 +96,11 @@ final class WalletWork: Sendable {
         return CallOutcome(end: .done(result(answer, record)), record: record)
     }
 
-    private func result(_ answer: consuming JSONObject, _ record: CallRecord) -> WalletResult {
+    private func result(_ answer: consuming JSONObject, _ record: CallRecord, payer: Address? = nil) -> WalletResult {
         var result = WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
         result.paymentID = call.paymentID
         result.list = call.list
+        result.payer = payer?.description
         return result
     }
 
@@ -159,6 +161,7 @@ final class WalletWork: Sendable {
         if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
 
         let publicKey = try key.publicKey()
+        let payer = call.paymentID == nil ? nil : operation.use.intent?.payer
         guard !call.isDryRun else {
             let outcome = pipeline.rehearse(operation, approvals: call.approvals, opensRequest: call.opensRequest)
             return outcome.map { run, record in
@@ -167,7 +170,7 @@ final class WalletWork: Sendable {
                 answer.write(keys.publicKey, publicKey)
                 answer.write(keys.address, address.description)
                 answer.write(keys.remark, signable.hint)
-                var rehearsal = result(answer, record)
+                var rehearsal = result(answer, record, payer: payer)
                 rehearsal.rehearsed = run.refusal?.wanted?.request.map { InboxQuery($0) }
                 return rehearsal
             }
@@ -188,7 +191,18 @@ final class WalletWork: Sendable {
             answer.write(keys.transactionID, texts.identifier)
             answer.write(keys.remark, signable.hint)
             answer.write(RulesCalls.receipt, record.decision.receipt?.json.compact())
-            return result(answer, record)
+            return result(answer, record, payer: payer)
+        }
+    }
+
+    private func record(_ order: StopOrder, with wallet: Wallet) throws -> CallOutcome<WalletResult> {
+        let address = try order.network.address(of: Keychain(wallet, for: order.network).key(at: order.path))
+        let outcome = try pipeline.record(order, from: address, of: call.source, walletID: wallet.names.identifier)
+        return outcome.map { _, record in
+            var answer = JSONObject()
+            answer.write(keys.address, address.description)
+            answer.write(RulesCalls.receipt, record.decision.receipt?.json.compact())
+            return result(answer, record, payer: address)
         }
     }
 

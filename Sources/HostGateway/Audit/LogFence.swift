@@ -6,6 +6,7 @@ import GatewayAPI
 import NIOCore
 import Protocol
 import Synchronization
+import TextFormats
 
 /// Signs for a journal only if that has read the audit log. ``LogFloors`` decides.
 final class LogFence: Sendable {
@@ -46,7 +47,7 @@ final class LogFence: Sendable {
     private static let address = Fields([WalletCalls.answer.address.optional])
     private static let decision = Fields([WalletCalls.answer.decision])
     private static let unread = RequestError(
-        .logUnread, message: "The audit log may have signatures from this address that the signer hasn't read.",
+        .logUnread, message: "The audit log may have entries for this address that the signer hasn't read.",
         hint: "read every log to its end, and then send the position from this response")
 
     private let state: Mutex<State>
@@ -60,10 +61,14 @@ final class LogFence: Sendable {
     }
 
     func admit(_ claim: LogClaim) -> Entry {
-        switch state.withLock({ $0.floors.admit(claim) }) {
-        case .admitted(let key): .admitted(Turn(key, at: self))
-        case .waits(let key): .waits(key)
-        case .unread: .unread
+        let verdict = state.withLock { state in
+            state.floors.outdateOldPositions(at: Moment.now.milliseconds)
+            return state.floors.admit(claim)
+        }
+        switch verdict {
+        case .admitted(let key): return .admitted(Turn(key, at: self))
+        case .waits(let key): return .waits(key)
+        case .unread: return .unread
         }
     }
 
@@ -98,8 +103,14 @@ final class LogFence: Sendable {
         guard result.paymentID != nil else { return result }
         // A PSBT has no single address, and no journal pays with one.
         let named = try? JSONBody(answer: result.answer, Self.address)[WalletCalls.answer.address.optional]
-        let position = state.withLock { $0.floors.raise(for: named ?? claim?.address ?? "", under: claim) }
-        return position.map { result.adding(position: $0) } ?? result
+        return raise(for: named ?? claim?.address ?? "", under: claim).map { result.adding(position: $0) } ?? result
+    }
+
+    /// For a signature or for stops.
+    ///
+    /// - Returns: the signer's next position, if it has one.
+    func raise(for address: String, under claim: LogClaim?) -> String? {
+        state.withLock { $0.floors.raise(for: address, under: claim) }
     }
 
     /// A dry run that would be signed counts like its signature. So of two journals that ask at once, the second is

@@ -38,7 +38,7 @@ extension WalletPassage {
         var keys = Set(results.waitingKeys)
         for case .answered(let result) in results.parts where !result.isSignature {
             guard let payment = result.callersPayment else { continue }
-            keys.formUnion(services.inbox.own.entries(with: .paymentID(payment)).map(\.key))
+            keys.formUnion(services.inbox.own.entries(of: payment).map(\.key))
         }
         return keys
     }
@@ -50,11 +50,14 @@ extension WalletPassage {
         let inbox = services.inbox.own
         for case (let place, .answered(let result)) in results.parts.enumerated() {
             guard let payment = result.callersPayment else { continue }
-            let ofList = CallersList(caller: payment.caller, name: result.list).flatMap(inbox.rejection(ofList:))
+            let list = CallersList(caller: payment.caller, name: result.list)
+            let ofList = list.flatMap { inbox.rejection(ofList: $0, from: payment.payer) }
             if result.isSignature, ofList == nil, inbox.rejectedRequests(for: payment).isEmpty { continue }
             var added = JSONObject()
             added.write(PaymentRequest.list.required(), inbox.requests(for: payment)) { $1.write(to: &$0) }
             if let ofList { added.write(ListRejection.field) { ofList.write(to: &$0) } }
+            let stop = result.isSignature ? nil : inbox.lastStop(of: payment, hasReadLog: claim != nil)
+            added.write(StopCall.stopped, stop)
             reported.parts[place] = .answered(result.adding(added))
         }
         return reported
@@ -181,6 +184,7 @@ extension WalletResult {
         var result = WalletResult(answer: Array(members), usesKey: usesKey, decision)
         result.paymentID = paymentID
         result.list = list
+        result.payer = payer
         return result
     }
 }

@@ -41,7 +41,7 @@ struct WalletPassage: Sendable {
     let kind: WalletCallKind
     let received: Received
     /// How far a signer has read the audit log; nil for any other client.
-    private let claim: LogClaim?
+    let claim: LogClaim?
     /// Set once no peer can be asked for the grant.
     private var missing: MissingGrant?
     /// Whether the grant or the floor has come here since the enclave first had this call.
@@ -51,7 +51,10 @@ struct WalletPassage: Sendable {
         self.kind = kind
         self.received = received
         self.services = services
-        claim = if case .single(.sign) = kind { received.position.map(LogClaim.init) } else { nil }
+        switch kind {
+        case .single(.sign), .single(.stop): claim = received.position.map(LogClaim.init)
+        case .single, .batch: claim = nil
+        }
         missing = services.holder == nil && !received.isPassed ? .lost : nil
     }
 
@@ -62,6 +65,7 @@ struct WalletPassage: Sendable {
         try ask(repeats: repeats) { round in
             switch try round.get() {
             case .judged(var results):
+                if case .single(.stop) = kind { return try answer(ofStops: results) }
                 results.parts = results.parts.map { release($0, entry: nil) }
                 guard inboxKeys(of: results).isEmpty else {
                     return .continued { [results] in await stepToInbox(results) }
@@ -112,8 +116,8 @@ struct WalletPassage: Sendable {
         }
     }
 
-    /// Withholds a signature for a rejected payment ID. Otherwise, it tells the fence, the inbox and the webhook what
-    /// has become of the request.
+    /// Withholds a signature for a rejected or stopped payment ID. Otherwise, it tells the fence, the inbox and the
+    /// webhook what has become of the request.
     ///
     /// - Parameter entry: the one in the inbox whose approvals it had.
     func release(_ part: CallResults.Part, entry: [UInt8]?) -> CallResults.Part {
@@ -123,12 +127,17 @@ struct WalletPassage: Sendable {
                 guard let claim, let fence = services.fence else { break }
                 return .answered(fence.record(dryRun: result, under: claim))
             }
-            if let payment = result.callersPayment, let rejected = services.inbox.own.release(decision, of: payment),
-                let rejection = rejected.rejection
-            {
-                var refusal = Refusal(rejection, of: rejected.identifier, decision)
+            let objection = result.callersPayment.flatMap {
+                services.inbox.own.release(decision, of: $0, used: entry, hasReadLog: claim != nil)
+            }
+            switch objection {
+            case .rejection(let request):
+                guard let rejection = request.rejection else { break }
+                var refusal = Refusal(rejection, of: request.identifier, decision)
                 refusal.hint = "to request approval again, change the note and set require_approvals"
                 return .refused(refusal)
+            case .stop(let stop): return .refused(Refusal(stoppedBy: stop, decision))
+            case nil: break
             }
             let signed = services.inbox.noteSignature(result, decision, used: entry)
             if let signed { services.inbox.notices?.announce(.signed, signed) }
@@ -179,10 +188,11 @@ struct WalletPassage: Sendable {
     }
 
     /// The enclave enters a wait for lack of the grant only when the call comes again: until then, the holder might
-    /// have signed it.
+    /// have signed it. The same goes for stops.
     private func stepWithoutGrant(_ results: CallResults?) throws -> Step {
         guard let results else { return try step() }
-        guard results.waitingKeys.isEmpty else { return try step(repeats: [.init(place: 0, approvals: .empty)]) }
+        let isStop = if case .single(.stop) = kind { true } else { false }
+        if isStop || !results.waitingKeys.isEmpty { return try step(repeats: [.init(place: 0, approvals: .empty)]) }
         return .outcome(.success(try answer(results)))
     }
 }

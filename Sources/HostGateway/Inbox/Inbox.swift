@@ -20,6 +20,8 @@ final class Inbox: Sendable {
         var rejections = KeptRejections()
         var released = ReleasedSlots()
         var unsavedRejections: [KeptRejection] = []
+        var stops = KeptStops()
+        var unsavedStops: [KeptStop] = []
         /// That of the rules in ``room``.
         var outline: RulesOutline?
 
@@ -41,6 +43,21 @@ final class Inbox: Sendable {
             unsavedRejections.append(rejection)
             return true
         }
+
+        mutating func keep(_ stop: KeptStop, at now: Int64) {
+            stops.add(stop, at: now)
+            unsavedStops.append(stop)
+        }
+
+        mutating func withdraw(_ payment: CallersPayment, where isMeant: (InboxEntry) -> Bool) -> [InboxEntry] {
+            var changed = table.entries(of: payment).filter { $0.isUndecided && !$0.isWithdrawn && isMeant($0) }
+            for place in changed.indices {
+                changed[place].isWithdrawn = true
+                // It adds a few bytes, and must not fail in a full inbox.
+                table.put(InboxTable.Row(changed[place]))
+            }
+            return changed
+        }
     }
 
     private let state = Mutex(State())
@@ -48,11 +65,12 @@ final class Inbox: Sendable {
 
     /// - Parameter now: milliseconds since 1970.
     init(
-        _ entries: [InboxEntry] = [], rejections: [KeptRejection] = [],
+        _ entries: [InboxEntry] = [], rejections: [KeptRejection] = [], stops: [KeptStop] = [],
         now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }
     ) {
         self.now = now
         for rejection in rejections { state.withLock { _ = $0.rejections.add(rejection, at: now()) } }
+        for stop in stops { state.withLock { $0.stops.add(stop, at: now()) } }
         // No run is known to have ended yet, so stale entries would use up their callers' shares.
         for entry in entries { merge(entry, wasAdmitted: true) }
     }
@@ -82,6 +100,8 @@ final class Inbox: Sendable {
 
     func entries(with index: InboxTable.Index) -> [InboxEntry] { withCurrent { $0.table.entries(with: index) } }
 
+    func entries(of payment: CallersPayment) -> [InboxEntry] { withCurrent { $0.table.entries(of: payment) } }
+
     /// - Parameter keys: nil for all.
     func entries(withKeys keys: Set<[UInt8]>?) -> [InboxEntry] {
         guard let keys else { return entries }
@@ -96,11 +116,18 @@ final class Inbox: Sendable {
 
     var rejections: [KeptRejection] { state.withLock { $0.rejections.all(at: now()) } }
 
-    /// Of the entries and the rejections.
-    var storedBytes: Int { withCurrent { $0.table.size.bytes + $0.rejections.bytes } }
+    var stops: [KeptStop] { state.withLock { $0.stops.all(at: now()) } }
 
-    func rejection(ofList list: CallersList) -> ListRejection? {
-        state.withLock { $0.rejections.rejection(of: list, at: now()) }
+    /// Of the entries, the rejections and the stops.
+    var storedBytes: Int { withCurrent { $0.table.size.bytes + $0.rejections.bytes + $0.stops.bytes } }
+
+    /// - Parameter payer: an address whose lists count too, whichever caller has sent them.
+    func rejection(ofList list: CallersList, from payer: String? = nil) -> ListRejection? {
+        state.withLock { $0.rejections.rejection(of: list, from: payer, at: now()) }
+    }
+
+    func lastStop(of payment: CallersPayment, hasReadLog: Bool) -> PaymentStop.Kind? {
+        state.withLock { $0.stops.kept(for: payment, hasReadLog: hasReadLog, at: now()).last?.stop.kind }
     }
 
     func rejectedRequests(for payment: CallersPayment) -> [PaymentRequest] {
@@ -109,7 +136,9 @@ final class Inbox: Sendable {
 
     /// The newest requests for a payment, and all rejected ones, even if their entries have made room.
     func requests(for payment: CallersPayment) -> [PaymentRequest] {
-        let present = entries(with: .paymentID(payment)).suffix(Self.mostForPaymentID).map(\.paymentRequest)
+        let present = entries(of: payment).suffix(Self.mostForPaymentID).map {
+            payment.reported($0.paymentRequest, madeBy: $0.text.caller)
+        }
         let rejected = rejectedRequests(for: payment)
         return rejected + present.filter { request in !rejected.contains { $0.identifier == request.identifier } }
     }
@@ -257,35 +286,74 @@ final class Inbox: Sendable {
         }
     }
 
-    /// Takes the undecided requests of a payment out of the inbox.
+    /// Takes undecided requests of a payment out of the inbox.
     ///
     /// - Returns: the entries that have changed.
-    func withdraw(_ payment: CallersPayment) -> [InboxEntry] {
+    func withdraw(_ payment: CallersPayment, where isMeant: (InboxEntry) -> Bool = { _ in true }) -> [InboxEntry] {
+        withCurrent { $0.withdraw(payment, where: isMeant) }
+    }
+
+    /// Enforces stops from now on, and withdraws the requests that they end. A repeat ends none, because people may
+    /// be deciding on the request that has followed it.
+    ///
+    /// - Returns: the payments whose requests have ended, and the entries that have changed.
+    func keep(
+        _ stops: [PaymentStop], by caller: String, from payer: String?
+    ) -> (ended: [CallersPayment], changed: [InboxEntry]) {
         withCurrent { state in
-            state.table.entries(with: .paymentID(payment)).filter { $0.isUndecided && !$0.isWithdrawn }.map { entry in
-                var entry = entry
-                entry.isWithdrawn = true
-                // It adds a few bytes, and must not fail in a full inbox.
-                state.table.put(InboxTable.Row(entry))
-                return entry
+            let now = now()
+            var ended: [CallersPayment] = []
+            var changed: [InboxEntry] = []
+            for stop in stops {
+                guard var new = KeptStop(stop, by: caller, from: payer, until: now + Limits.approvalMilliseconds) else {
+                    continue
+                }
+                let last = state.stops.kept(for: new.payment, at: now).last
+                new.releasedSlot = state.released[new.payment] ?? last?.releasedSlot
+                state.keep(new, at: now)
+                guard new.endsRequests, last?.stop != stop else { continue }
+                ended.append(new.payment)
+                changed += state.withdraw(new.payment) { !$0.cancelsTransaction }
             }
+            return (ended, changed)
         }
+    }
+
+    /// Why a signature must not leave the gateway.
+    enum Objection: Equatable, Sendable {
+        case rejection(PaymentRequest)
+        case stop(PaymentStop.Kind)
     }
 
     /// Decides whether a signature may leave the gateway, and remembers its slot if so.
     ///
-    /// - Returns: the rejection for which it must be withheld.
-    func release(_ decision: Decision, of payment: CallersPayment) -> PaymentRequest? {
+    /// - Parameters:
+    ///   - used: the entry whose approvals it had. It can have been withdrawn while the enclave signed.
+    ///   - hasReadLog: whether the fence has admitted the request.
+    func release(_ decision: Decision, of payment: CallersPayment, used: [UInt8]?, hasReadLog: Bool) -> Objection? {
         guard let slot = decision.slot.map(ReleasedSlots.Slot.init) else { return nil }
-        return withCurrent { state in
-            let kept = state.rejections.kept(for: payment, at: now())
-            if var last = kept.last {
+        return withCurrent { state -> Objection? in
+            let now = now()
+            let rejections = state.rejections.kept(for: payment, at: now)
+            let stops = state.stops.kept(for: payment, hasReadLog: hasReadLog, at: now)
+            if !rejections.isEmpty || !stops.isEmpty {
                 let requests = state.table.entries(with: .payment(Payment(decision)))
-                guard kept.permit(slot, isApproved: decision.isApproved == true, requests: requests) else {
-                    return last.request
+                let isWithdrawn = used.flatMap { state.table.row($0) }?.entry.state == .stale
+                let isApproved = decision.isApproved == true && !isWithdrawn
+                if let last = rejections.last, !rejections.permit(slot, isApproved: isApproved, requests: requests) {
+                    return .rejection(last.request)
                 }
+                if let last = stops.last, !stops.permit(slot, isApproved: isApproved, requests: requests) {
+                    return .stop(last.stop.kind)
+                }
+            }
+            if var last = rejections.last {
                 last.releasedSlot = slot
-                if state.rejections.add(last, at: now()) { state.unsavedRejections.append(last) }
+                if state.rejections.add(last, at: now) { state.unsavedRejections.append(last) }
+            }
+            if var last = stops.last, last.releasedSlot != slot {
+                last.releasedSlot = slot
+                state.keep(last, at: now)
             }
             state.released[payment] = slot
             return nil
@@ -297,6 +365,7 @@ final class Inbox: Sendable {
         withCurrent { state in
             var changes = state.table.takeUnsaved()
             changes.rejections = exchange(&state.unsavedRejections, with: [])
+            changes.stops = exchange(&state.unsavedStops, with: [])
             return changes
         }
     }

@@ -28,7 +28,8 @@ struct InboxTable: Sendable {
     enum Index: Hashable, Sendable {
         case key([UInt8])
         case payment(Payment)
-        case paymentID(CallersPayment)
+        /// Of any caller.
+        case paymentID(String)
     }
 
     /// A caller's requests for one run, or for any.
@@ -63,6 +64,11 @@ struct InboxTable: Sendable {
 
     /// The oldest first.
     func entries(with index: Index) -> [InboxEntry] { indexed[index]?.map(\.entry) ?? [] }
+
+    /// The requests with a payment's ID, by its caller or from its address.
+    func entries(of payment: CallersPayment) -> [InboxEntry] {
+        entries(with: .paymentID(payment.identifier)).filter { payment.isSame(as: $0.callersPayment) }
+    }
 
     func newest(with index: Index) -> InboxEntry? { indexed[index]?.last?.entry }
 
@@ -129,7 +135,7 @@ extension [InboxTable.Row] {
 extension InboxEntry {
     fileprivate var indexes: [InboxTable.Index] {
         let always: [InboxTable.Index] = [.key(key), .payment(payment)]
-        return callersPayment.map { always + [.paymentID($0)] } ?? always
+        return text.paymentID.map { always + [.paymentID($0)] } ?? always
     }
 
     /// nil unless it counts toward its caller's share while its run lasts.

@@ -10,12 +10,29 @@ import TextFormats
 struct CallersPayment: Hashable, Sendable {
     let caller: String
     let identifier: String
+    /// The address that pays; nil if there is no single one, or an earlier release has stored a rejection.
+    let payer: String?
 
     /// nil without a `payment_id`.
-    init?(caller: String?, identifier: String?) {
+    init?(caller: String?, identifier: String?, payer: String? = nil) {
         guard let caller, let identifier else { return nil }
         self.caller = caller
         self.identifier = identifier
+        self.payer = payer
+    }
+
+    /// An ID is the same payment if its caller or its paying address is the same.
+    func isSame(as other: CallersPayment?) -> Bool {
+        guard let other, other.identifier == identifier else { return false }
+        let hasSameAddress = payer != nil && other.payer == payer
+        return other.caller == caller || hasSameAddress
+    }
+
+    /// A request for this payment, as it's reported to this caller.
+    func reported(_ request: PaymentRequest, madeBy maker: String) -> PaymentRequest {
+        var request = request
+        if maker != caller { request.otherCaller = maker }
+        return request
     }
 }
 
@@ -41,7 +58,12 @@ extension InboxEntry.Rejection {
 extension InboxEntry {
     var callersList: CallersList? { CallersList(caller: text.caller, name: list) }
 
-    var callersPayment: CallersPayment? { CallersPayment(caller: text.caller, identifier: text.paymentID) }
+    var callersPayment: CallersPayment? {
+        CallersPayment(caller: text.caller, identifier: text.paymentID, payer: text.payer?.address)
+    }
+
+    /// Whether it asks for a transaction that cancels an earlier one.
+    var cancelsTransaction: Bool { text.summary.contains { $0.label == SummaryLabel.cancel.rawValue } }
 
     var paymentRequest: PaymentRequest {
         PaymentRequest(
@@ -51,7 +73,9 @@ extension InboxEntry {
 }
 
 extension WalletResult {
-    var callersPayment: CallersPayment? { CallersPayment(caller: decision?.caller, identifier: paymentID) }
+    var callersPayment: CallersPayment? {
+        CallersPayment(caller: decision?.caller, identifier: paymentID, payer: payer)
+    }
 }
 
 /// The rejection of a payment, which is kept for three days, even if the entry leaves a full inbox.
@@ -62,7 +86,9 @@ struct KeptRejection: Equatable, Sendable {
         static let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "When the request expires.")
         static let list = WalletCalls.request.list
         static let releasedSlot = Field("released_slot", Digits(8).optional, "Of the payment's last signature.")
-        static let fields = Fields(PaymentRequest.fields.all + [caller, paymentID, validUntil, list, releasedSlot])
+        static let payer = Field("from", Text().optional, "The address that pays.")
+        static let fields = Fields(
+            PaymentRequest.fields.all + [caller, paymentID, payer, validUntil, list, releasedSlot])
     }
 
     let payment: CallersPayment
@@ -84,9 +110,9 @@ struct KeptRejection: Equatable, Sendable {
 
     init(json: [UInt8]) throws {
         let body = try JSONBody(answer: json, Keys.fields)
-        guard let payment = try CallersPayment(caller: body[Keys.caller], identifier: body[Keys.paymentID]) else {
-            throw RequestError.missingField(Keys.paymentID.name)
-        }
+        let named = try CallersPayment(
+            caller: body[Keys.caller], identifier: body[Keys.paymentID], payer: body[Keys.payer])
+        guard let payment = named else { throw RequestError.missingField(Keys.paymentID.name) }
         self.payment = payment
         request = try PaymentRequest(body)
         validUntil = try body[Keys.validUntil]
@@ -98,6 +124,7 @@ struct KeptRejection: Equatable, Sendable {
         var object = JSONObject()
         object.write(Keys.caller, payment.caller)
         object.write(Keys.paymentID, payment.identifier)
+        object.write(Keys.payer, payment.payer)
         object.write(Keys.validUntil, validUntil)
         object.write(Keys.list, list?.name)
         object.write(Keys.releasedSlot, releasedSlot?.bytes)
@@ -111,10 +138,21 @@ struct KeptRejections: Sendable {
     /// Of their JSON, which is about 100,000 usual ones. Only people can fill it.
     static let mostBytes = 24 << 20
 
+    /// Like an ID, a list's name means the same list if its caller or its paying address is the same.
+    private enum ListKey: Hashable, Sendable {
+        case ofCaller(CallersList)
+        case ofAddress(String, name: String)
+
+        static func all(of list: CallersList, from payer: String?) -> [ListKey] {
+            guard let payer else { return [.ofCaller(list)] }
+            return [.ofCaller(list), .ofAddress(payer, name: list.name)]
+        }
+    }
+
     private let capacity: Int
-    /// The oldest first.
-    private var byPayment: [CallersPayment: [KeptRejection]] = [:]
-    private var byList: [CallersList: (rejection: ListRejection, validUntil: Int64)] = [:]
+    /// By their payment IDs, the oldest first.
+    private var byPayment: [String: [KeptRejection]] = [:]
+    private var byList: [ListKey: (rejection: ListRejection, validUntil: Int64)] = [:]
     private var nextExpiry = Int64.max
     private(set) var bytes = 0
 
@@ -131,16 +169,17 @@ struct KeptRejections: Sendable {
     }
 
     func kept(for payment: CallersPayment, at now: Int64) -> [KeptRejection] {
-        byPayment[payment, default: []].filter { $0.validUntil > now }
+        byPayment[payment.identifier, default: []].filter { $0.validUntil > now && payment.isSame(as: $0.payment) }
     }
 
     func requests(for payment: CallersPayment, at now: Int64) -> [PaymentRequest] {
-        kept(for: payment, at: now).map(\.request)
+        kept(for: payment, at: now).map { payment.reported($0.request, madeBy: $0.payment.caller) }
     }
 
     /// The last one.
-    func rejection(of list: CallersList, at now: Int64) -> ListRejection? {
-        byList[list].flatMap { $0.validUntil > now ? $0.rejection : nil }
+    func rejection(of list: CallersList, from payer: String?, at now: Int64) -> ListRejection? {
+        let known = ListKey.all(of: list, from: payer).compactMap { byList[$0] }.filter { $0.validUntil > now }
+        return known.map(\.rejection).max { $0.time.milliseconds < $1.time.milliseconds }
     }
 
     /// It's never refused. If there's no room, the oldest rejections of the caller with the most give way. A signer
@@ -150,10 +189,10 @@ struct KeptRejections: Sendable {
     @discardableResult
     mutating func add(_ new: KeptRejection, at now: Int64) -> Bool {
         guard new.validUntil > now else { return false }
-        let known = byPayment[new.payment] ?? []
+        let known = byPayment[new.payment.identifier] ?? []
         if let place = known.firstIndex(where: { $0.request.identifier == new.request.identifier }) {
             guard let slot = new.releasedSlot, slot != known[place].releasedSlot else { return false }
-            byPayment[new.payment]?[place].releasedSlot = slot
+            byPayment[new.payment.identifier]?[place].releasedSlot = slot
             return true
         }
         if bytes >= capacity { keepOnly(Self.withRoom(all(at: now), below: capacity - capacity / 8)) }
@@ -162,14 +201,14 @@ struct KeptRejections: Sendable {
     }
 
     private mutating func insert(_ new: KeptRejection) {
-        byPayment[new.payment, default: []].append(new)
+        byPayment[new.payment.identifier, default: []].append(new)
         bytes += new.json.count
         nextExpiry = min(nextExpiry, new.validUntil)
-        guard let list = new.list, let given = new.request.rejection, let time = given.listTime,
-            time >= byList[list]?.rejection.time.milliseconds ?? 0
-        else { return }
+        guard let list = new.list, let given = new.request.rejection, let time = given.listTime else { return }
         let rejection = ListRejection(name: given.name, reason: given.reason, at: Moment(milliseconds: time))
-        byList[list] = (rejection, new.validUntil)
+        for key in ListKey.all(of: list, from: new.payment.payer) {
+            if time >= byList[key]?.rejection.time.milliseconds ?? 0 { byList[key] = (rejection, new.validUntil) }
+        }
     }
 
     private mutating func keepOnly(_ rejections: [KeptRejection]) {

@@ -6,7 +6,7 @@ import GatewayAPI
 import Protocol
 
 /// For recent payment IDs, the slot of the last signature that has left this gateway. Another transaction in that slot
-/// can't pay the ID a second time, so a rejection doesn't stop it.
+/// can't pay the ID a second time, so neither a rejection nor a stop withholds it.
 struct ReleasedSlots: Sendable {
     /// The start of ``Decision/slot``.
     struct Slot: Equatable, Sendable {
@@ -24,11 +24,16 @@ struct ReleasedSlots: Sendable {
     private var older: [Int: Slot] = [:]
 
     subscript(payment: CallersPayment) -> Slot? {
-        get { newer[payment.hashValue] ?? older[payment.hashValue] }
+        get { newer[Self.key(payment)] ?? older[Self.key(payment)] }
         set {
             if newer.count >= Self.generationSize { older = exchange(&newer, with: [:]) }
-            newer[payment.hashValue] = newValue
+            newer[Self.key(payment)] = newValue
         }
+    }
+
+    /// A slot belongs to an address, whichever caller has asked.
+    private static func key(_ payment: CallersPayment) -> Int {
+        [payment.payer ?? payment.caller, payment.identifier].hashValue
     }
 }
 
@@ -42,7 +47,7 @@ extension [KeptRejection] {
         let isApprovedSince = requests.contains { request in
             request.state == .approved
                 && allSatisfy {
-                    $0.payment == request.callersPayment
+                    $0.payment.isSame(as: request.callersPayment)
                         && $0.validUntil - Limits.approvalMilliseconds <= request.askedAt
                 }
         }

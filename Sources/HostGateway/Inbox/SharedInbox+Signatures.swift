@@ -64,7 +64,7 @@ extension SharedInbox {
         let closed = related.filter(isClosed)
             .compactMap { close($0, at: own.time, transaction: transaction(), keepsApprovals: $0.identifier == used) }
         if let callersPayment = result.callersPayment {
-            for entry in own.entries(with: .paymentID(callersPayment)) { warnOfSignature(in: entry) }
+            for entry in own.entries(of: callersPayment) { warnOfSignature(in: entry) }
         }
         return closed.first { $0.identifier == used } ?? closed.last
     }

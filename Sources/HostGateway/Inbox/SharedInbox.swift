@@ -48,6 +48,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     let pages = PinnedOrigins()
     /// nil without a webhook.
     let notices: InboxNotices?
+    let recipients: PaidRecipients
     let recent = Mutex(RecentSignatures())
     private let peers: InboxPeers?
     private let enclave: any EnclaveAccess
@@ -60,12 +61,13 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     private let later = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     /// - Parameter gateway: tells this gateway from its peers.
-    init(store: Store, enclave: any EnclaveAccess, gateway: String, webhook: Webhook?) {
+    init(store: Store, enclave: any EnclaveAccess, gateway: String, log: AuditFile?, notices: InboxNotices?) {
         let stored = store.files?.inbox.content ?? StoredInbox()
-        let own = Inbox(stored.entries, rejections: stored.rejections)
+        let own = Inbox(stored.entries, rejections: stored.rejections, stops: stored.stops)
         self.own = own
         pages.replace(with: stored.origins)
-        notices = webhook.map(InboxNotices.init)
+        self.notices = notices
+        recipients = PaidRecipients(log)
         self.store = store
         self.enclave = enclave
         peers = store.peers(sharing: .inbox).map { InboxPeers($0, of: own, ownGateway: gateway) }
@@ -118,7 +120,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
         return await view(keys: keys.count == identifiers.count ? Set(keys) : nil, requestIdentifier: requestIdentifier)
     }
 
-    /// The entries of a view as people see them.
+    /// The entries of a view that people see, with their warnings.
     func addingWarnings(to view: View) -> [InboxEntry] {
         let runs = view.runs
         return view.entries.filter { !$0.hasLeftInbox }.map { own.addingWarning(to: $0, runs: runs) }
@@ -209,7 +211,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     }
 
     private var stored: StoredInbox {
-        StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections)
+        StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections, stops: own.stops)
     }
 
     func catchUp() async { await peers?.repair { await self.take($0) } }
@@ -219,9 +221,10 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
         async let resumed: Void = cancelWhenGracefulShutdown {
             await self.resume()
             await self.notices?.run {
-                await self.addingWarnings(to: self.view(requestIdentifier: Self.identifier))
+                await self.shown(self.view(requestIdentifier: Self.identifier), isPatient: true)
             }
         }
+        async let informed: Void = cancelWhenGracefulShutdown { await self.informPeople() }
         await withGracefulShutdownHandler {
             for await _ in later.stream {
                 await publish(Array(unpublished.withLock { exchange(&$0, with: [:]) }.values))
@@ -230,6 +233,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
             self.later.continuation.finish()
         }
         await resumed
+        await informed
     }
 
     /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events

@@ -16,6 +16,8 @@ struct StoredInbox {
     /// The pages of the passkeys in the last rules.
     var origins: [String] = []
     var rejections: [KeptRejection] = []
+    /// A later one replaces an earlier one of the same payment.
+    var stops: [KeptStop] = []
     /// The IDs of entries in earlier sections that have left the inbox.
     var removed: [[UInt8]] = []
 
@@ -24,7 +26,7 @@ struct StoredInbox {
         stride(from: 0, to: max(1, entries.count), by: Self.entriesInSection).map { start in
             StoredInbox(
                 entries: Array(entries.dropFirst(start).prefix(Self.entriesInSection)), origins: origins,
-                rejections: start == 0 ? rejections : [])
+                rejections: start == 0 ? rejections : [], stops: start == 0 ? stops : [])
         }
     }
 }
@@ -32,8 +34,8 @@ struct StoredInbox {
 extension StoredInbox: StoredLines {
     private enum Head {
         static let version = Field(
-            "renclave_inbox", Whole<Int>(1...4),
-            "Version 1 has no other field. Version 3 adds rejections, and version 4 removals.")
+            "renclave_inbox", Whole<Int>(1...5),
+            "Version 1 has no other field. Version 3 adds rejections, version 4 removals, and version 5 stops.")
         static let hash = Field("sha256", Digits(32).optional, "Of the other lines, without their line feeds.")
         static let origins = Field("origins", List(Text()).optional, "The pages of the passkeys in the last rules.")
         static let fields = Fields([version, hash, origins])
@@ -43,7 +45,7 @@ extension StoredInbox: StoredLines {
     private static let removal = Field("removed", Digits(16), "The ID of an entry that has left the inbox.")
 
     /// The content, half as much again until the next rewrite, and a last section that changes everything.
-    static let mostBytes = 3 * (InboxRoom.total.bytes + KeptRejections.mostBytes)
+    static let mostBytes = 3 * (InboxRoom.total.bytes + KeptRejections.mostBytes + KeptStops.mostBytes)
 
     init(salvaging lines: [[UInt8]]) {
         self.init()
@@ -52,6 +54,8 @@ extension StoredInbox: StoredLines {
                 entries.append(entry)
             } else if let rejection = try? KeptRejection(json: line) {
                 rejections.append(rejection)
+            } else if let stop = try? KeptStop(json: line) {
+                stops.append(stop)
             } else if let identifier = try? JSONBody(answer: line, Fields([Self.removal]))[Self.removal] {
                 removed.append(identifier)
             }
@@ -69,6 +73,7 @@ extension StoredInbox: StoredLines {
             for identifier in section.removed { latest[identifier] = nil }
             for entry in section.entries { latest[entry.identifier] = entry }
             rejections += section.rejections
+            stops += section.stops
             origins = section.origins
         }
         entries = latest.values.sorted { $0.precedes($1) }
@@ -77,7 +82,8 @@ extension StoredInbox: StoredLines {
     private static func section(head: [UInt8], lines: [[UInt8]]) -> StoredInbox? {
         var section = StoredInbox(salvaging: lines)
         guard let head = try? JSONBody(answer: head, Head.fields), let version = try? head[Head.version],
-            section.entries.count + section.rejections.count + section.removed.count == lines.count,
+            section.entries.count + section.rejections.count + section.stops.count + section.removed.count
+                == lines.count,
             version == 1 || (try? head[Head.hash]) == lines.flatMap(\.self).sha256
         else { return nil }
         section.origins = (try? head[Head.origins]) ?? []
@@ -87,18 +93,20 @@ extension StoredInbox: StoredLines {
     func joined(with other: StoredInbox) -> StoredInbox {
         guard self != other else { return self }
         return StoredInbox(
-            entries: entries + other.entries, origins: origins, rejections: rejections + other.rejections)
+            entries: entries + other.entries, origins: origins, rejections: rejections + other.rejections,
+            stops: (stops + other.stops).sorted { $0.validUntil < $1.validUntil })
     }
 
     var lines: [[UInt8]] {
-        var lines = entries.map(\.json) + rejections.map(\.json)
+        var lines = entries.map(\.json) + rejections.map(\.json) + stops.map(\.json)
         for identifier in removed {
             var line = JSONObject(capacity: 64)
             line.write(Self.removal, identifier)
             lines.append(line.finished())
         }
         var head = JSONObject()
-        head.write(Head.version, removed.isEmpty ? 3 : 4)
+        let versionWithoutStops = removed.isEmpty ? 3 : 4
+        head.write(Head.version, stops.isEmpty ? versionWithoutStops : 5)
         head.write(Head.hash, lines.flatMap(\.self).sha256)
         head.write(Head.origins, origins)
         return [head.finished()] + lines

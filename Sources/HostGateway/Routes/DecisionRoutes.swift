@@ -110,7 +110,8 @@ struct DecisionRoutes: RouteGroup {
         let results = try await apply(votes, in: view, received)
         var changes = results.compactMap { try? $0.get() }
         changes += rejectRestOfLists(beside: changes.map(\.after))
-        let reach = await inbox.publish(changes.map(\.after))
+        let withdrawn = changes.filter { $0.before.rejection == nil }.flatMap { withdrawOtherCallers(beside: $0.after) }
+        let reach = await inbox.publish(changes.map(\.after) + withdrawn)
         for (before, after) in changes where before.state != after.state {
             inbox.notices?.announce(after.state == .rejected ? .rejected : .approved, after)
         }
@@ -125,6 +126,12 @@ struct DecisionRoutes: RouteGroup {
             }
         }
         return (outcomes, reach)
+    }
+
+    /// Another caller can have asked for a rejected payment too. It must ask again, so approvers see the objection.
+    private func withdrawOtherCallers(beside entry: InboxEntry) -> [InboxEntry] {
+        guard entry.rejection != nil, !entry.cancelsTransaction, let payment = entry.callersPayment else { return [] }
+        return inbox.own.withdraw(payment) { $0.text.caller != payment.caller && !$0.cancelsTransaction }
     }
 
     /// Rows can have arrived since the person looked, and a passkey may be able to sign for only one.
@@ -175,7 +182,7 @@ struct DecisionRoutes: RouteGroup {
         question.write(InboxCalls.reason.optional, vote.reason)
         vote.signature.write(to: &question)
         _ = try await enclave.answer(to: .verify, question.finished(), requestIdentifier: received.requestIdentifier)
-        let earlier = entry.callersList.flatMap(inbox.own.rejection(ofList:))
+        let earlier = entry.callersList.flatMap { inbox.own.rejection(ofList: $0) }
         let changed = try inbox.own.change(vote.request) { entry in
             try vote.requireOpen(entry)
             vote.apply(to: &entry, after: earlier, at: inbox.own.time)

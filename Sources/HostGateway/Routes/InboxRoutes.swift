@@ -30,7 +30,7 @@ struct InboxRoutes: RouteGroup {
         let view = await inbox.view(keys: keys, requestIdentifier: received.requestIdentifier)
         // A buffer that doubles as it grows would leave megabytes behind.
         let capacity = keys == nil ? inbox.own.size.bytes + view.entries.count : 0
-        return Self.answer(inbox.addingWarnings(to: view), run: view.ownRun, capacity: capacity)
+        return Self.answer(await inbox.shown(view), run: view.ownRun, capacity: capacity)
     }
 
     /// It adds no warnings, because a peer would store them, and finds them out itself.
@@ -92,7 +92,7 @@ struct InboxRoutes: RouteGroup {
         // A peer may have requests that this gateway lacks.
         if inbox.canMissEntries { _ = await inbox.view(requestIdentifier: received.requestIdentifier) }
         let changed = identifiers.compactMap { CallersPayment(caller: caller, identifier: $0) }
-            .flatMap(inbox.own.withdraw)
+            .flatMap { inbox.own.withdraw($0) }
         await inbox.publish(changed)
         return .json { $0.write(InboxCalls.withdrawn, changed.count) }
     }

@@ -43,6 +43,10 @@ package struct AuditFacts: Equatable, Sendable {
     package var rejectedBy: String?
     /// That person's own text.
     package var rejectionReason: String?
+    /// The chain and the address of a rejection or of stops, which have no intent.
+    package var payer: JSONValue?
+    /// A list of payment IDs, and what has happened to each.
+    package var stops: JSONValue?
 
     package init(wallet: [UInt8]?, intent: JSONValue?, note: String?, transaction: String? = nil) {
         self.wallet = wallet
@@ -63,6 +67,8 @@ package struct AuditEvent: Equatable, Sendable {
         case wait
         /// A person has rejected a request.
         case rejection
+        /// A caller has cancelled, corrected, held or rejected payments.
+        case stop
         /// The first actions of the signature that follows.
         case actions
         /// The number of calls that have no entries of their own.
@@ -137,6 +143,8 @@ package struct AuditEntry: Sendable {
         }
         facts.rejectedBy = text("rejected_by")
         facts.rejectionReason = text("rejection_reason")
+        facts.payer = value.member("payer")
+        facts.stops = value.member("stops")
         let event = AuditEvent(
             kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision, facts: facts,
             document: digits.isEmpty ? nil : Base64.decode(digits.span))

@@ -65,6 +65,8 @@ extension AuditEvent {
         fields.add("approved_by", value: facts.approvedBy.map { .array($0.map(JSONValue.string)) })
         fields.add("rejected_by", text: facts.rejectedBy)
         fields.add("rejection_reason", text: facts.rejectionReason)
+        fields.add("payer", value: facts.payer)
+        fields.add("stops", value: facts.stops)
         fields.add("note", text: facts.note)
         fields.add("payment_id", text: facts.paymentID)
         fields.add("document", text: document.map { Base64.encode($0) })

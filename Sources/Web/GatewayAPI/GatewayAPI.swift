@@ -31,7 +31,7 @@ package enum GatewayAPI {
         EnclaveInformation.call, Service.metrics, Service.openAPI,
         GenerateSeed.call, ValidateSeed.call,
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.namedAddress, WalletCalls.account,
-        WalletCalls.sign, SignBatch.call,
+        WalletCalls.sign, SignBatch.call, StopCall.call,
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
         AuditCalls.files, AuditCalls.copies, AuditCalls.lines, AuditCalls.rules, PeriodCalls.period,
         PeriodCalls.signatures,

@@ -18,7 +18,7 @@ package struct LoggedEntry: Sendable {
     package let part: Part?
     /// Milliseconds since 1970, UTC.
     package let time: Int64
-    /// nil without an intent. Entries of the earliest releases have none.
+    /// Of its intent, its stops or its rejection. Entries of earlier releases can lack it.
     package let payer: PayingAccount?
     /// Its actions, and then its fee.
     package let movements: [Movement]
@@ -30,7 +30,7 @@ package struct LoggedEntry: Sendable {
         self.approver = approver
         part = json.text("kind").flatMap(Part.init)
         guard let intent = json.member("intent") else {
-            payer = nil
+            payer = json.member("payer").map { PayingAccount(intent: $0) }
             movements = []
             return
         }
@@ -72,6 +72,8 @@ package struct LoggedEntry: Sendable {
     package var primaryType: String? { intent?.text("primary_type") }
     /// Its actions as they are stored.
     package var actionsJSON: [JSONValue] { intent?.list("actions") ?? [] }
+    /// Its stops as they are stored.
+    package var stopsJSON: [JSONValue] { json.list("stops") }
 
     var run: String? { json.text("run") }
     var intent: JSONValue? { json.member("intent") }

@@ -158,6 +158,39 @@ struct PipelineTests {
         #expect(try signer.entries().map(\.kind) == [.wait, .refusal, .approval, .approval, .signature])
     }
 
+    private static func stops(_ identifiers: [String], chainID: Int = 1) -> String {
+        let stops = identifiers.map { PaymentStop(.cancel, of: $0, terms: Array(repeating: 7, count: 16)).json }
+        let list = String(decoding: JSONValue.array(stops).compact(), as: UTF8.self)
+        return #""chain":"ethereum","chain_id":"\#(chainID)","stops":\#(list)"#
+    }
+
+    private static let payments = #""chain":"ethereum","chain_ids":[1],"max_value":"1","max_fee":"1""#
+
+    @Test("a thousand stops take few entries, each short enough for a reader, and one more is refused whole")
+    func stopped() throws {
+        try signer.load(Self.payments)
+        let identifiers = (0..<1000).map { "INV-\($0)" }
+        #expect(reason { try signer.work(.stop, Self.stops(identifiers + ["more"])) } == .outOfRange)
+        let result = try signer.work(.stop, Self.stops(identifiers)).finish()
+        #expect(result.decision?.receipt != nil && result.decision?.operation == nil)
+        #expect(try signer.entries().map { $0.facts.payer?.text("from") } == [result.payer, result.payer])
+        let longest = Array(repeating: String(repeating: "\u{1}", count: 128), count: 100)
+        _ = try signer.work(.stop, Self.stops(longest)).finish()
+        let entries = try signer.entries()
+        #expect(entries.count == 4 && entries.allSatisfy { $0.kind == .stop && $0.fields.lineBytes < 65_536 })
+    }
+
+    @Test("a stop counts only from a caller that may pay on that chain, and has no receipt without an audit log")
+    func stopRefused() throws {
+        #expect(reason { try signer.work(.stop, Self.stops(["a"])).finish() } == .rulesRequired)
+        try signer.load(Self.messages)
+        #expect(reason { try signer.work(.stop, Self.stops(["a"])).finish() } == .notPermitted)
+        try signer.load(Self.payments, version: 2)
+        #expect(reason { try signer.work(.stop, Self.stops(["a"], chainID: 2)).finish() } == .notPermitted)
+        #expect(try signer.work(.stop, Self.stops(["a"]), keepsLog: false).finish().decision?.receipt == nil)
+        #expect(try signer.entries().isEmpty)
+    }
+
     @Test("an event is entered again after three days, or when two generations of others have followed it")
     func recentEvents() {
         var recent = RecentEvents(generationSize: 2)

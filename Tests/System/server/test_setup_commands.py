@@ -45,7 +45,7 @@ def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
     member, program = one.invitation("a"), one.invitation("payouts")
     assert one.information()["attestation"] == "server"
     assert [one.get(path, member)[0] for path in ("/info", "/metrics", "/readyz")] == [200, 403, 503]
-    assert [one.get(path, program)[0] for path in ("/info", "/audit/rules")] == [200, 403]
+    assert [one.get(path, program)[0] for path in ("/info", "/proposals")] == [200, 403]
     assert one.get("/info", member | {"token": "rt1_0"})[0] == 401
     secrets = "a.invitation /var/lib/renclave/tls.key /etc/renclave/{identity.cred,invitation,token,server.conf}"
     assert one.run(f"stat -c %u:%a {secrets}").split() == [f"{ADMINISTRATOR}:600", f"{GATEWAY}:600", *["0:600"] * 4]

@@ -95,7 +95,7 @@ package enum AuditCalls {
         .get, "/audit/rules", "Returns a version of the rules that this instance or a peer has held, with approvals.",
         option: ("index", "The position in the history, where 0 is the oldest. The default is 0."),
         answer: .object(Fields([versionCount, version, revision, versionHashes])), access: .gateway,
-        reasons: [.outOfRange], roles: [.member, .peer], needsEntry: false)
+        reasons: [.outOfRange], roles: [.seed, .member, .peer], needsEntry: false)
 
     /// The `file` under which ``lines`` serves `AUDIT_FILE.checkpoint`.
     package static let checkpoint = "checkpoint"

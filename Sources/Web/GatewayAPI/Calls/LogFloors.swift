@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// For each chain and address, the position of the last signature with a payment ID that has left a gateway. A journal
-/// that hasn't read the log up to there gets no signature, so two journals can't both pay one ID.
+/// For each chain and address, the position of the last stop, or the last signature with a payment ID that has left a
+/// gateway. A journal that hasn't read the log up to there gets no signature, so it can't pay an ID that another one
+/// has paid or stopped.
 ///
 /// Requests for one chain and address take turns, and are judged before the enclave gets them. So no signature is ever
 /// withheld for its position: the log couldn't tell it from one that was released.
@@ -26,12 +27,16 @@ package struct LogFloors: Sendable {
         case unread
     }
 
+    private static let millisecondsPerDay: Int64 = 86_400_000
+
     private let gateway: String
     private let capacity: Int
     /// Counts the raises.
     private var newest: UInt64 = 0
     private var floorOfAll: UInt64 = 0
     private var floors: [Key: UInt64] = [:]
+    /// In milliseconds since 1970; nil before the first request.
+    private var outdatedAt: Int64?
     /// Of the admitted requests.
     package private(set) var turns: Set<Key> = []
 
@@ -62,7 +67,7 @@ package struct LogFloors: Sendable {
         return .admitted(key)
     }
 
-    /// Raises the floor for a signature with a payment ID, before its turn ends.
+    /// Raises the floor for a signature with a payment ID or for stops, before its turn ends.
     ///
     /// - Parameter claim: nil if the request had none. The floor then rises on every chain, as it does if the claim
     ///   names another address.
@@ -92,6 +97,15 @@ package struct LogFloors: Sendable {
         newest += 1
         floorOfAll = newest
         floors = [:]
+    }
+
+    /// Raises all floors once a day. Holds and rejections raise none, and the inbox reports them for only three days,
+    /// so a journal must have read them in the log by then.
+    package mutating func outdateOldPositions(at now: Int64) {
+        guard let last = outdatedAt else { return outdatedAt = now }
+        guard now - last >= Self.millisecondsPerDay else { return }
+        outdatedAt = now
+        raiseAll()
     }
 
     private mutating func raise(_ key: Key) {

@@ -78,6 +78,10 @@ package struct InboxEntry: Equatable, Sendable {
     package var acceptsPasskeyLists: Bool
     /// Not stored: the gateway finds it out each time.
     package var isStale = false
+    /// Not stored either.
+    package var recipientHistory: RecipientHistory?
+    /// Not stored either.
+    package var approvalLoss: ApprovalLoss?
 
     package init(_ request: InboxRequest, at time: Int64) throws(RequestError) {
         identifier = request.identifier
@@ -145,6 +149,12 @@ extension InboxEntry {
             the budget grant.
             """)
         let isWithdrawn = Field("withdrawn", Truth().optional, "Present if its caller has withdrawn it.")
+        let recipientHistory = Field(
+            "recipient_history", Choice<RecipientHistory>().optional,
+            "For a waiting plain payment: present unless the audit log has an earlier payment to its recipient.")
+        let approvalLoss = Field(
+            "approval_loss", Choice<ApprovalLoss>().optional,
+            "Why the approvals of an earlier request for this payment no longer count.")
     }
 
     private struct StampKeys: FieldSet {
@@ -198,6 +208,8 @@ extension InboxEntry {
         acceptsPasskeyLists = try body[keys.acceptsPasskeyLists] ?? false
         hasLostGrant = try body[keys.hasLostGrant] ?? false
         isWithdrawn = try body[keys.isWithdrawn] ?? false
+        recipientHistory = try body[keys.recipientHistory]
+        approvalLoss = try body[keys.approvalLoss]
         because = try body[keys.because].map { body throws(RequestError) in try WaitingCause(body) }
         rules = try body[keys.rules].map { body throws(RequestError) in
             try RulesStamp(version: UInt64(body[StampKeys.keys.version]), digest: body[StampKeys.keys.digest])
@@ -231,6 +243,8 @@ extension InboxEntry {
         object.write(keys.warning, warning)
         object.write(keys.hasLostGrant, hasLostGrant ? true : nil)
         object.write(keys.isWithdrawn, isWithdrawn ? true : nil)
+        object.write(keys.recipientHistory, recipientHistory)
+        object.write(keys.approvalLoss, approvalLoss)
         object.write(because: because)
         object.write(keys.list, list)
         object.write(keys.acceptsPasskeyLists, acceptsPasskeyLists ? true : nil)

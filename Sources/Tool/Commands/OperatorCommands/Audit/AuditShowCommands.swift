@@ -6,6 +6,7 @@ import AuditLog
 import AuditReader
 import AuditReports
 import CommandKit
+import Contract
 import Intent
 import Operations
 import Protocol
@@ -152,11 +153,12 @@ struct AuditShowCommand: ToolCommand {
     private static func lines(
         of verified: AuditEntry, _ entry: LoggedEntry, _ movements: [Movement], isRepeat: Bool
     ) -> [String] {
-        let payer = movements.first?.payer
+        let payer = entry.stops.isEmpty ? movements.first?.payer : entry.payer
         let note = entry.note.map { "note: \($0.readableQuote)" }
         let identifier = entry.paymentID.map { "payment ID: \(ForeignText.quoted($0))" }
         var details = [entry.walletWords, payer?.words].compactMap(\.self) + movements.map(\.words)
         details += [identifier, note].compactMap(\.self)
+        details += entry.stops.map { "\($0.kind.rawValue): payment ID \(ForeignText.quoted($0.paymentID))" }
         details += approvalLines(of: verified.event.facts)
         if entry.omitsContent {
             details.append("CUT: the log omits this entry's text and data; see the caller's request")
