@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Whatever an operator does to the journal, each ID is mined once. The chains alone are the judge."""
+"""Whatever an operator does to the journal, each ID is mined once, and none that people have stopped.
+
+The chains alone are the judge.
+"""
 
 import collections
 import concurrent.futures
@@ -16,10 +19,11 @@ from evm import ETHER
 from instances import wait_until
 from invoices import CHAINS, Invoices, Laptop, Program
 from overlap import Overlap
-from payer import SUBJECTS
+from payer import APPROVED, SUBJECTS
 from planted_build import plant_in_gateway
 from run_length import run_length
 from solana_cluster import SOL
+from stopped_invoices import StoppedInvoices
 
 SEEDS = range(run_length(short=1, long=20, variable="RENCLAVE_SLIP_SEEDS"))
 ROWS = 12
@@ -31,11 +35,11 @@ class OfficeWithSecondCaller(ChainOffice):
         super().__init__(members, instance)
 
     def load(self, *more, **names):
-        second = {"callers": ["second"], "seed_types": ["hot"]}
-        super().load(
-            SUBJECTS | second | {"name": "second ETH", "max_value": "1 ETH"},
-            second | {"name": "second SOL", "chain": "solana", "max_value": "1 SOL", "max_fee": "0.005 SOL"},
-            second | {"name": "second TRX", "chain": "tron", "max_value": "1 TRX", "max_fee": "40 TRX"}, *more, **names)
+        coins = {"ETH": SUBJECTS, "SOL": {"chain": "solana", "max_fee": "0.005 SOL"},
+                 "TRX": {"chain": "tron", "max_fee": "40 TRX"}}
+        kinds = {"second": {"callers": ["second"]}, "approved": {"callers": ["payouts", "second"]} | APPROVED}
+        super().load(*(chain | kind | {"name": f"{name} {coin}", "seed_types": ["hot"], "max_value": f"1 {coin}"}
+                       for name, kind in kinds.items() for coin, chain in coins.items()), *more, **names)
 
 
 @pytest.fixture(scope="module")
@@ -122,13 +126,15 @@ class Sweeps:
 class Storm:
     """Two signers with different callers get every ID, and suffer slips meanwhile. A laptop and a program pay some too.
 
-    The rows 0 and 1 of a chain have equal transfers, as do 2 and 3, and so on.
+    The rows 0 and 1 of a chain have equal transfers, as do 2 and 3, and so on. People stop some other rows, which the
+    backends still send to both signers.
     """
 
     def __init__(self, payer, folder, stack, seed=0):
         payer.start().stop()
         self.payer, self.dice, self.invoices = payer, random.Random(seed), Invoices(payer, equals=2)
         self.sweeps, self.swept = Sweeps(payer, self.invoices), [(chain, ROWS) for chain in CHAINS]
+        self.stops = StoppedInvoices(self.invoices)
         self.machines = [Machine(payer, folder / "one"), Machine(payer, folder / "two", "second")]
         self.program, self.laptop = Program(self.invoices), Laptop(self.invoices, folder / "laptop", stack)
         self.pairs = [[(chain, number), (chain, number + 1)] for number in range(0, ROWS, 2) for chain in CHAINS]
@@ -143,9 +149,30 @@ class Storm:
             assert len(overlap.chains) == 3
             self.rage()
             self.await_laptop()
+            waiting = self.forget_everything()
+            for machine in self.machines:
+                for row in self.stops.stopped:
+                    self.ask(machine, row)
             for machine in self.machines:
                 self.settle(machine, [row for pair in self.pairs for row in pair] + self.swept)
+            self.payer.until(f"{waiting} continues by itself", lambda: self.invoices.times_paid(*waiting) == 1)
+            self.stops.judge(self.machines[1].signer)
         self.judge()
+
+    def forget_everything(self):
+        """The inbox and one journal are emptied. The other goes back to when a row waited, and that row is returned."""
+        (one, two), chain = self.machines, self.dice.choice(CHAINS)
+        waiting, missed = (chain, 2 * ROWS), (chain, 3 * ROWS)
+        self.payer.gateway.refusals["/sign"] = 503, "enclave_unavailable"
+        self.payer.until(f"{waiting} waits", lambda: self.ask(one, waiting).get("goes_on"))
+        one.slip("snapshot", two)
+        one.kill()
+        del self.payer.gateway.refusals["/sign"]
+        self.invoices.settle(two.signer, [missed])
+        self.stops.empty_inbox()
+        two.slip("empty", one)
+        one.slip("restore", two)
+        return waiting
 
     def ask(self, machine, row):
         return machine.signer.ask("payments", self.invoices.order(*row))[1] or {}
@@ -170,11 +197,15 @@ class Storm:
         slips = dice.sample(kinds + [None] * (len(steps) - len(kinds)), len(steps))
         signed = [step for first in (3, 4, 5) for step in dice.sample(steps[first::3], 2)]
         sent = dice.choice(steps[3:-3])
+        stops = dict(zip(dice.sample(steps[:-3], len(self.stops.kinds)), self.stops.kinds, strict=True))
         for step, pair, slip in zip(steps, self.pairs, slips, strict=True):
+            if step in stops:
+                self.stops.stop(dice.choice(machines).signer, stops[step])
             if step == sent:
                 self.laptop.send([row for each in self.pairs[step - 1:step + 3] for row in each])
             again = dice.choice(dice.choice(self.pairs[:step + 1]))
             orders = [*zip(machines * 3, [*pair, *pair[::-1], again, again], strict=True)]
+            orders += [(dice.choice(machines), dice.choice(self.stops.stopped))] if self.stops.stopped else []
             # The program comes first, or while the signers work.
             early = dice.choice([0, len(orders)]) if step in signed else len(orders)
             calls = [self.pool.submit(self.ask, *each) for each in orders[:early]]

@@ -4,6 +4,7 @@
 
 import base64
 import contextlib
+import hashlib
 import json
 import subprocess
 import threading
@@ -37,7 +38,8 @@ class Invoices:
         person = number // self.equals + 1000
         to, coin = {"evm": (f"0x{person:040}", "ETH"),
                     "solana": (str(Keypair.from_seed(person.to_bytes(32)).pubkey()), "SOL"),
-                    "tron": (to_base58check_address(b"\x41" + person.to_bytes(20)), "TRX")}[chain]
+                    "tron": (to_base58check_address(b"\x41" + hashlib.sha256(person.to_bytes(20)).digest()[:20]),
+                             "TRX")}[chain]
         return {"id": f"{chain} {number} of {self.payer.wallet['seed_data']}", "to": to, "amount": f"0.01 {coin}"}
 
     def transactions(self, chain, number):
