@@ -16,8 +16,8 @@ package struct ListTerms: Equatable, Sendable {
     package var requiresApprovals: Bool
     /// Whether rows that were rejected with their whole list ask again.
     package var sendsAgain: Bool
-    /// Whether a row replaces the terms of an unsigned payment with its ID.
-    package var corrects = false
+    /// The IDs of the rows that may replace the terms of an unsigned payment.
+    package var corrections: Set<String> = []
 
     package init(name: String? = nil, requiresApprovals: Bool = false, sendsAgain: Bool = false) {
         self.name = name
@@ -238,7 +238,7 @@ extension PaymentList.Row {
             $0.list = list.name
             $0.requiresApprovals = list.requiresApprovals
             $0.sendsAgain = list.sendsAgain
-            $0.corrects = list.corrects
+            $0.corrects = list.corrections.contains(id)
         }
     }
 }

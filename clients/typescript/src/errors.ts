@@ -88,7 +88,7 @@ export class ApprovalRequired extends RenclaveError {
 
 /** An approver has rejected it, or it has waited too long for approvals. */
 export class Rejected extends RenclaveError {
-  static override readonly reasons = ["rejected"];
+  static override readonly reasons = ["rejected", "payment_stopped"];
   override readonly name = "Rejected";
   override readonly nextStep =
     "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they " +

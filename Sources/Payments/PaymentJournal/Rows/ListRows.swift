@@ -45,11 +45,30 @@ extension Records {
 
     /// From now on, each new row of the list needs approvals.
     package func hold(list name: String, caller: String) throws {
-        try database.queue(
+        try database.run(
             """
             INSERT INTO lists (caller, name, is_held) VALUES (?, ?, ?3)
             ON CONFLICT (caller, name) DO UPDATE SET is_held = ?3
             """, [caller, name, true])
+    }
+
+    /// Before version 11, only a list's rows showed that it was held.
+    func holdListsOfEarlierRelease() throws {
+        let sql = """
+            SELECT number, caller, list, review FROM payments
+            WHERE list IS NOT NULL AND caller IS NOT NULL AND number > ? AND (state <> 'rejected' OR reason = ?)
+            ORDER BY number LIMIT 1000
+            """
+        var held: Set<[String]> = []
+        var page = try database.run(sql, [Int64(0), Reason.rejected.rawValue])
+        while let last = page.last {
+            for row in page {
+                let review: Review? = try row["review"]
+                if review?.isHeldBySender == true { held.insert([try row["list"], try row["caller"]]) }
+            }
+            page = try database.run(sql, [try last["number"] as Int64, Reason.rejected.rawValue])
+        }
+        for names in held { try hold(list: names[0], caller: names[1]) }
     }
 
     /// Finds the list only if it was rejected or held.

@@ -223,7 +223,6 @@ struct ListCheck: Sendable {
             written.review, of: written.id, inList: written.list, caller: caller,
             payer: AccountName(chain: payable.named.chain, address: payable.payer.address).payer)
         terms.doubt = payable.doubt
-        if let conflict = terms.conflict(withEffect: effect) { throw conflict }
         if report == nil, terms.recovered?.cancels(effect) == true { return .cancelled(payable) }
         let order = Order<UnreadChain>(
             note: written.note, transfer: [], effect: effect, summary: payable.named.summary, continues: true,
@@ -235,11 +234,15 @@ struct ListCheck: Sendable {
                 key: 0, id: nil, effect: effect, created: now, summary: order.summary,
                 phase: .waiting(nil, continues: false), since: now)
         if let recovered = terms.recovered { payment.review.merge(recovered: recovered) }
+        let corrects = report == nil ? terms.correctsLoggedPayment(to: effect) : payment.takesTerms(of: order)
+        // The payment can have a newer correction than the journal has read back from the audit log.
+        terms.recovered = payment.review
+        if !corrects, let conflict = terms.conflict(withEffect: effect) { throw conflict }
         let background = Background(
-            corrects: payment.effect != effect,
+            corrects: corrects,
             isListHeld: try written.list.map { try records.isHeld(list: $0, caller: caller) } == true && report == nil,
             isHeldByLog: report == nil && payment.review.requiresApprovals)
-        guard !background.corrects else {
+        guard !corrects else {
             return .toPay(payable, earlier: report?.reported, payment.corrected(by: order).review, background)
         }
         let rejection =
@@ -284,7 +287,7 @@ struct ListCheck: Sendable {
         case .toPay(let payable, let earlier, let review, let background):
             let (named, part) = (payable.named, parts[payable.place])
             checked.describe(named.summary, on: named.chain, from: part?.payer.address)
-            checked.wasRejected = review.wasRejectedAlone
+            checked.wasRejected = review.rejectionOfRow(sendsAgain: true) != nil
             checked.rejectedBy = review.rejections.last?.name ?? review.sentAfter?.name
             checked.listRejected = review.wasRejectedAlone ? nil : review.sentAfter?.time.milliseconds
             checked.token = named.asset.contract?.description

@@ -94,7 +94,9 @@ package struct SignerRefusal: Error, Sendable {
 
     /// Whether the other payments of a list can still pass.
     package var isOfOnePayment: Bool {
-        let ofRules: [Reason?] = [.notPermitted, .overBudget, .noGrant, .rejected, .approvalRequired, .outOfRange]
+        let ofRules: [Reason?] = [
+            .notPermitted, .overBudget, .noGrant, .rejected, .approvalRequired, .outOfRange, .paymentStopped,
+        ]
         let ofSigner: [SignerError.Cause?] = [
             .idConflict, .insufficientFunds, .nodeRefused, .noncePending, .outcomeUnknown, .paymentClosed,
             .screeningDenied, .screeningRequired,

@@ -99,7 +99,7 @@ class Rejected(RenclaveError):
         "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they "
         "want to ask the approvers again, send the payment with the same ID and a changed note, or correct it."
     )
-    reasons = ("rejected",)
+    reasons = ("rejected", "payment_stopped")
 
 
 class SigningStopped(RenclaveError):

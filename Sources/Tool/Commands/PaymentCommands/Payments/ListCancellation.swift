@@ -60,8 +60,8 @@ struct ListCancellation {
 
     /// For a cancellation that the journal has, and the audit log doesn't.
     static let unloggedWords =
-        "The cancellation is stored, so this journal won't pay. But the audit log doesn't have it yet, so another "
-        + "journal or a backup still could. Run this again once the gateway responds."
+        "The cancellation is stored, so this signer won't send the payment. But the audit log doesn't have it yet, "
+        + "so another journal or a backup still could. Run this again until it's recorded."
 
     private static let timeToWithdraw = Duration.seconds(3)
 

@@ -100,7 +100,7 @@ struct PaymentsCancelCommand: ToolCommand {
             is mined.
 
             The exit status is 1 while the audit log doesn't have the cancellation. The signer has stored it all the \
-            same, and won't pay.
+            same, and won't send the payment.
             """,
         examples: ["renclave payments cancel INV-0007"])
 
@@ -127,14 +127,11 @@ struct PaymentsCancelCommand: ToolCommand {
             return try await client.cancel(id)
         }
         try json ? session.output.json(payment.json.line) : session.output.lines(["\(id.quoted) \(payment.words)"])
-        guard !payment.awaitsLog else {
-            session.output.remark(ListCancellation.unloggedWords)
-            return .failed
-        }
+        if payment.awaitsLog { session.output.remark(ListCancellation.unloggedWords) }
         if payment.isOpen {
             session.output.remark("Don't repeat this payment under another ID until its state is cancelled.")
         }
-        return .done
+        return payment.awaitsLog ? .failed : .done
     }
 }
 

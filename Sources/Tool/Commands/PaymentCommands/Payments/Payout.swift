@@ -79,7 +79,12 @@ struct Payout {
     /// All waits count against the client's patience. The time in which rows are paid doesn't.
     mutating func run() async throws {
         estimate.begin(done: minedCount)
-        try await announce(plan.items.filter(\.isDue))
+        if plan.hasWork {
+            try await announce(plan.items.filter(\.isDue))
+        } else if plan.isList, let name = plan.terms.name {
+            // An earlier run may have announced rows that are deleted. A signer that can't write still reports.
+            try? await client.announce([], ofList: name)
+        }
         for (place, item) in plan.items.enumerated() {
             guard item.isDue else {
                 guard let payment = progress[place].payment else { continue }

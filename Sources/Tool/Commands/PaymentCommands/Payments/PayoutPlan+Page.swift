@@ -69,6 +69,9 @@ extension PayoutPlan {
         add("Stopped", "The audit log shows that it was held or rejected, so only approvers can release it.") {
             $0.entry.loggedStop == CheckedRow.held
         }
+        add("", "If you've changed its amount or recipient since, add --correct.") {
+            $0.staysRejected && $0.entry.payment == nil
+        }
         add("Held list", "The list was held earlier. To start a new list, add --list with a new name.") {
             $0.isDue && $0.entry.isListHeld
         }

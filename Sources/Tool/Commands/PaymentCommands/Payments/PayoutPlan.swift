@@ -76,11 +76,9 @@ struct PayoutPlan {
 
         /// Such as `25 USDC to "Ann", 0x…`, as the journal has it and as the row has it; nil unless it corrects that.
         var correction: (old: String, new: String)? {
-            guard entry.corrects, let old = entry.payment else { return nil }
-            return (
-                "\(old.amount?.asMoney ?? "an unknown amount") to \(old.receiver ?? "a new contract")",
-                "\(entry.amount.asMoney) to \(receiver)"
-            )
+            guard entry.corrects else { return nil }
+            let old = entry.payment.map { "\($0.amount?.asMoney ?? "a call") to \($0.receiver ?? "a new contract")" }
+            return (old ?? "a payment that only the audit log has", "\(entry.amount.asMoney) to \(receiver)")
         }
 
         var isSentAgain: Bool { isDue && entry.listRejected != nil }
@@ -131,7 +129,7 @@ struct PayoutPlan {
     /// Only a row that was shown as a correction may be one, whatever the journal has by then.
     func terms(of item: Item) -> ListTerms {
         var own = terms
-        own.corrects = item.entry.corrects
+        own.corrections = item.entry.corrects ? [item.row.id] : []
         return own
     }
 

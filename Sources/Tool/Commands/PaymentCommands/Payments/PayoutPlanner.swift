@@ -40,7 +40,14 @@ struct PayoutPlanner {
 
     private func check(under terms: ListTerms) async throws -> PayoutPlan {
         var list = list
-        let checked = try await client.check(list.rows, from: sender, under: terms)
+        var checked = try await client.check(list.rows, from: sender, under: terms)
+        // Only as a correction does the check show both the old terms and the new ones.
+        var correcting = terms
+        for (row, entry) in zip(list.rows, checked.entries) {
+            guard case .failure(let refusal) = entry else { continue }
+            if refusal.reason == SignerError.Cause.idConflict.rawValue { correcting.corrections.insert(row.id) }
+        }
+        if correcting != terms { checked = try await client.check(list.rows, from: sender, under: correcting) }
         list.refuseMarkedRows(given: checked.response)
         return PayoutPlan(list, checked, isList: isList, terms: terms, mayCorrect: mayCorrect)
     }
@@ -91,7 +98,8 @@ struct PayoutPlanner {
         for (name, rows) in Dictionary(grouping: missing.filter { !$0.isRemoved }, by: { $0.list ?? "" }) {
             try await client.remove(rows.compactMap(\.id), fromList: name)
         }
-        session.output.remark("Such rows are held, and approvers don't see them until you send them again.")
+        session.output.remark(
+            "Such rows are now held, and leave the inbox. If you send them again, they need approval.")
         guard canAsk, Confirmation.choose(ListCancellation.question(for: missing.count), in: session) else {
             return session.output.remark(
                 "To cancel them, run this at a terminal without --yes, or use renclave payments cancel.")

@@ -170,8 +170,7 @@ struct SendCommand: ToolCommand {
             list: list, isList: file != nil, sender: from, canAsk: hasPerson && !dryRun,
             mayCorrect: correct || hasPerson, client: client, session: session)
         var terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
-        // Only then does the check show both the old terms and the new ones.
-        terms.corrects = true
+        if correct { terms.corrections = Set(list.rows.map(\.id)) }
         var plan = try await planner.plan(under: terms, isNamed: listName != nil)
         let earlier = EarlierRows(in: plan, name: name)
         let doubts = list.guessedIDHeading.map(earlier.faults) ?? []
