@@ -46,6 +46,7 @@ extension WalletResult: FlatMessage {
         rehearsed = try fields.readOptional()
         (paymentID, list) = try (fields.readOptionalText(), fields.readOptionalText())
         payer = try fields.readOptionalText()
+        chainID = try fields.readOptionalText()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -54,7 +55,7 @@ extension WalletResult: FlatMessage {
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
         try fields.append(optional: rehearsed, fields.write)
-        for text in [paymentID, list, payer] { fields.append(optional: text) { fields.append($0) } }
+        for text in [paymentID, list, payer, chainID] { fields.append(optional: text) { fields.append($0) } }
     }
 }
 

@@ -45,6 +45,8 @@ package struct WalletResult: Codable, Equatable, Sendable {
     package var list: String?
     /// The address that pays, for a request with a `payment_id`, and for stops.
     package var payer: String?
+    /// Set beside ``payer`` on a network that has several chains.
+    package var chainID: String?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
         self.decision = decision

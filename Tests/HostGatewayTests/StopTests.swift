@@ -44,6 +44,14 @@ struct StopTests {
         #expect(try objection(caller: "other", from: "B") == nil)
     }
 
+    @Test("a stop for one chain leaves another caller's payment on another chain alone")
+    func otherChain() throws {
+        inbox.merge(try InboxTests.entry(0, caller: "other", paymentID: "INV-1", from: "A"))
+        #expect(inbox.keep([Self.stop(.cancel)], by: "c", from: "A", on: "11155111").changed.isEmpty)
+        #expect(try objection() == .stop(.cancel))
+        #expect(try objection(caller: "other") == nil)
+    }
+
     @Test("a stop lets approvals, a cancelling transaction and a replacement in the released slot pass")
     func passing() throws {
         #expect(try objection(slot: 1) == nil)
@@ -90,11 +98,12 @@ struct StopTests {
     @Test("a flood of stops stays within its callers' shares, and pushes out none of another's")
     func flood() throws {
         var kept = KeptStops(capacity: 40_000)
-        try kept.add(#require(KeptStop(Self.stop(.cancel), by: "c", from: "A", until: 1)), at: 0)
+        try kept.add(#require(KeptStop(Self.stop(.cancel), by: "c", from: "A", on: nil, until: 1)), at: 0)
         for thief in 0..<6 {
             for number in 0..<200 {
                 let stop = Self.stop(.hold, "INV-\(number)")
-                try kept.add(#require(KeptStop(stop, by: "thief \(thief)", from: "A", until: 2 + Int64(number))), at: 0)
+                let flood = KeptStop(stop, by: "thief \(thief)", from: "A", on: nil, until: 2 + Int64(number))
+                try kept.add(#require(flood), at: 0)
             }
             #expect(kept.bytes < min(11_000 * (thief + 1), 41_000))
         }

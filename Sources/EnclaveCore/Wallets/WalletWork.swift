@@ -96,11 +96,14 @@ final class WalletWork: Sendable {
         return CallOutcome(end: .done(result(answer, record)), record: record)
     }
 
-    private func result(_ answer: consuming JSONObject, _ record: CallRecord, payer: Address? = nil) -> WalletResult {
+    private func result(
+        _ answer: consuming JSONObject, _ record: CallRecord, payer: Address? = nil, on chainID: ChainID? = nil
+    ) -> WalletResult {
         var result = WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
         result.paymentID = call.paymentID
         result.list = call.list
         result.payer = payer?.description
+        result.chainID = payer == nil ? nil : chainID?.description
         return result
     }
 
@@ -170,7 +173,7 @@ final class WalletWork: Sendable {
                 answer.write(keys.publicKey, publicKey)
                 answer.write(keys.address, address.description)
                 answer.write(keys.remark, signable.hint)
-                var rehearsal = result(answer, record, payer: payer)
+                var rehearsal = result(answer, record, payer: payer, on: signable.intent.chainID)
                 rehearsal.rehearsed = run.refusal?.wanted?.request.map { InboxQuery($0) }
                 return rehearsal
             }
@@ -191,7 +194,7 @@ final class WalletWork: Sendable {
             answer.write(keys.transactionID, texts.identifier)
             answer.write(keys.remark, signable.hint)
             answer.write(RulesCalls.receipt, record.decision.receipt?.json.compact())
-            return result(answer, record, payer: payer)
+            return result(answer, record, payer: payer, on: signable.intent.chainID)
         }
     }
 
@@ -202,7 +205,7 @@ final class WalletWork: Sendable {
             var answer = JSONObject()
             answer.write(keys.address, address.description)
             answer.write(RulesCalls.receipt, record.decision.receipt?.json.compact())
-            return result(answer, record, payer: address)
+            return result(answer, record, payer: address, on: order.chainID)
         }
     }
 

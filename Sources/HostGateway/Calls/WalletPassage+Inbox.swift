@@ -185,6 +185,7 @@ extension WalletResult {
         result.paymentID = paymentID
         result.list = list
         result.payer = payer
+        result.chainID = chainID
         return result
     }
 }

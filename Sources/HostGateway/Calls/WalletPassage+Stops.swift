@@ -11,14 +11,14 @@ extension WalletPassage {
     /// Raises the floor and enforces the stops before the call's turn ends. The response waits for the inbox's file,
     /// and like every response with a receipt, for the audit log.
     func answer(ofStops results: CallResults) throws -> Answer {
-        guard case .answered(let result) = results.parts.first, let fence = services.fence, let payer = result.payer
+        guard case .answered(let result) = results.parts.first, let payer = result.payer
         else { return try answer(results) }
-        let position = fence.raise(for: payer, under: claim)
+        let position = services.fence?.raise(for: payer, under: claim)
         let response = try Answer(position.map { result.adding(position: $0) } ?? result)
         // Without rules there is no caller, and anyone can have anything signed.
         guard let caller = result.decision?.caller else { return response }
         let stops = try JSONBody(received.body, StopCall.call.request)[StopCall.stops].map { try PaymentStop($0) }
-        let kept = services.inbox.own.keep(stops, by: caller, from: payer)
+        let kept = services.inbox.own.keep(stops, by: caller, from: payer, on: result.chainID)
         return .continued {
             await store(kept.changed, ending: kept.ended)
             return .outcome(.success(response))
@@ -31,7 +31,7 @@ extension WalletPassage {
         // A peer may have requests that this gateway lacks.
         if inbox.canMissEntries, !payments.isEmpty {
             _ = await inbox.view(requestIdentifier: received.requestIdentifier)
-            for payment in payments { changed += inbox.own.withdraw(payment) { !$0.cancelsTransaction } }
+            for payment in payments { changed += inbox.own.withdraw(payment) { $0.isEnded(byStopOf: payment) } }
         }
         await inbox.save()
         await inbox.publish(changed)

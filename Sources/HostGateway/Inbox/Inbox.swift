@@ -298,22 +298,21 @@ final class Inbox: Sendable {
     ///
     /// - Returns: the payments whose requests have ended, and the entries that have changed.
     func keep(
-        _ stops: [PaymentStop], by caller: String, from payer: String?
+        _ stops: [PaymentStop], by caller: String, from payer: String?, on chainID: String? = nil
     ) -> (ended: [CallersPayment], changed: [InboxEntry]) {
         withCurrent { state in
             let now = now()
             var ended: [CallersPayment] = []
             var changed: [InboxEntry] = []
             for stop in stops {
-                guard var new = KeptStop(stop, by: caller, from: payer, until: now + Limits.approvalMilliseconds) else {
-                    continue
-                }
+                let end = now + Limits.approvalMilliseconds
+                guard var new = KeptStop(stop, by: caller, from: payer, on: chainID, until: end) else { continue }
                 let last = state.stops.kept(for: new.payment, at: now).last
                 new.releasedSlot = state.released[new.payment] ?? last?.releasedSlot
                 state.keep(new, at: now)
                 guard new.endsRequests, last?.stop != stop else { continue }
                 ended.append(new.payment)
-                changed += state.withdraw(new.payment) { !$0.cancelsTransaction }
+                changed += state.withdraw(new.payment) { $0.isEnded(byStopOf: new.payment) }
             }
             return (ended, changed)
         }

@@ -12,13 +12,15 @@ struct CallersPayment: Hashable, Sendable {
     let identifier: String
     /// The address that pays; nil if there is no single one, or an earlier release has stored a rejection.
     let payer: String?
+    let chainID: String?
 
     /// nil without a `payment_id`.
-    init?(caller: String?, identifier: String?, payer: String? = nil) {
+    init?(caller: String?, identifier: String?, payer: String? = nil, chainID: String? = nil) {
         guard let caller, let identifier else { return nil }
         self.caller = caller
         self.identifier = identifier
         self.payer = payer
+        self.chainID = chainID
     }
 
     /// An ID is the same payment if its caller or its paying address is the same.
@@ -26,6 +28,12 @@ struct CallersPayment: Hashable, Sendable {
         guard let other, other.identifier == identifier else { return false }
         let hasSameAddress = payer != nil && other.payer == payer
         return other.caller == caller || hasSameAddress
+    }
+
+    /// Whether a stop of this payment counts for the other one. The rules can let a caller pay on only one chain of an
+    /// address, such as a testnet, so it stops other callers' payments only there.
+    func stops(_ other: CallersPayment?) -> Bool {
+        isSame(as: other) && (other?.caller == caller || other?.chainID == chainID)
     }
 
     /// A request for this payment, as it's reported to this caller.
@@ -59,7 +67,9 @@ extension InboxEntry {
     var callersList: CallersList? { CallersList(caller: text.caller, name: list) }
 
     var callersPayment: CallersPayment? {
-        CallersPayment(caller: text.caller, identifier: text.paymentID, payer: text.payer?.address)
+        let payer = text.payer
+        return CallersPayment(
+            caller: text.caller, identifier: text.paymentID, payer: payer?.address, chainID: payer?.chainID)
     }
 
     /// Whether it asks for a transaction that cancels an earlier one.
@@ -74,7 +84,7 @@ extension InboxEntry {
 
 extension WalletResult {
     var callersPayment: CallersPayment? {
-        CallersPayment(caller: decision?.caller, identifier: paymentID, payer: payer)
+        CallersPayment(caller: decision?.caller, identifier: paymentID, payer: payer, chainID: chainID)
     }
 }
 

@@ -10,9 +10,10 @@ struct KeptStop: Equatable, Sendable {
     private enum Keys {
         static let caller = Field("caller", Text(), "The caller that stopped the payment.")
         static let payer = Field("from", Text().optional, "The address that pays.")
+        static let chainID = StopCall.chainID
         static let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "When it's forgotten.")
         static let releasedSlot = Field("released_slot", Digits(8).optional, "Of the payment's last signature.")
-        static let fields = Fields(PaymentStop.fields.all + [caller, payer, validUntil, releasedSlot])
+        static let fields = Fields(PaymentStop.fields.all + [caller, payer, chainID, validUntil, releasedSlot])
     }
 
     let payment: CallersPayment
@@ -21,9 +22,9 @@ struct KeptStop: Equatable, Sendable {
     var releasedSlot: ReleasedSlots.Slot?
 
     /// nil for a stop that closes only its own terms, because only a signer can tell a transaction's terms.
-    init?(_ stop: PaymentStop, by caller: String, from payer: String?, until validUntil: Int64) {
+    init?(_ stop: PaymentStop, by caller: String, from payer: String?, on chainID: String?, until validUntil: Int64) {
         guard stop.kind != .cancelTerms,
-            let payment = CallersPayment(caller: caller, identifier: stop.paymentID, payer: payer)
+            let payment = CallersPayment(caller: caller, identifier: stop.paymentID, payer: payer, chainID: chainID)
         else { return nil }
         self.payment = payment
         self.stop = stop
@@ -32,7 +33,9 @@ struct KeptStop: Equatable, Sendable {
 
     init?(json: [UInt8]) throws {
         let body = try JSONBody(answer: json, Keys.fields)
-        try self.init(PaymentStop(body), by: body[Keys.caller], from: body[Keys.payer], until: body[Keys.validUntil])
+        try self.init(
+            PaymentStop(body), by: body[Keys.caller], from: body[Keys.payer], on: body[Keys.chainID],
+            until: body[Keys.validUntil])
         releasedSlot = try body[Keys.releasedSlot].map(ReleasedSlots.Slot.init)
     }
 
@@ -40,6 +43,7 @@ struct KeptStop: Equatable, Sendable {
         var object = JSONObject()
         object.write(Keys.caller, payment.caller)
         object.write(Keys.payer, payment.payer)
+        object.write(Keys.chainID, payment.chainID)
         object.write(Keys.validUntil, validUntil)
         object.write(Keys.releasedSlot, releasedSlot?.bytes)
         stop.write(to: &object)
@@ -108,12 +112,12 @@ struct KeptStops: Sendable {
 
     func all(at now: Int64) -> [KeptStop] { byCaller.values.flatMap(\.oldestFirst).filter { $0.validUntil > now } }
 
-    /// Those by its caller or from its address, the oldest first.
+    /// Those by its caller, or from its address on its chain, the oldest first.
     ///
     /// - Parameter hasReadLog: whether to leave out those that are left to journals.
     func kept(for payment: CallersPayment, hasReadLog: Bool = false, at now: Int64) -> [KeptStop] {
         let all = byCaller.values.flatMap { $0.byID[payment.identifier] ?? [] }
-        let current = all.filter { $0.validUntil > now && payment.isSame(as: $0.payment) }
+        let current = all.filter { $0.validUntil > now && $0.payment.stops(payment) }
         return current.filter { !(hasReadLog && $0.isLeftToJournals) }.sorted { $0.validUntil < $1.validUntil }
     }
 
@@ -142,4 +146,9 @@ extension [KeptStop] {
     func permit(_ slot: ReleasedSlots.Slot, isApproved: Bool, requests: [InboxEntry]) -> Bool {
         isApproved || contains { $0.releasedSlot == slot } || requests.contains { $0.state == .approved }
     }
+}
+
+extension InboxEntry {
+    /// A request to cancel a transaction is still wanted.
+    func isEnded(byStopOf payment: CallersPayment) -> Bool { payment.stops(callersPayment) && !cancelsTransaction }
 }
