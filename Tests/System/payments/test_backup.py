@@ -74,18 +74,17 @@ def test_a_backup_from_before_the_first_payment_signs_nothing_either(payer, fold
 
 
 def test_what_waited_in_a_backup_and_was_paid_or_cancelled_since_is_not_paid_after_a_recovery(office, payer, folder):
-    paid, cancelled = payer.start().order("paid", "2 ETH")["request"], payer.order("cancelled", "3 ETH")["request"]
+    paid = payer.start().order("paid", "2 ETH")["request"]
+    payer.order("cancelled", "3 ETH")
     back_up(payer, folder / "backup")
     office.approve(paid)
     first = payer.reaches("paid", "sent")["transaction_id"]
     payer.until("the node has it", payer.node.pooled)
     payer.settle()
     payer.until("it is final", lambda: payer.payment("paid")["final"])
-    payer.gateway.refusals["/inbox/withdraw"] = 503, "busy"
     assert payer.cancel("cancelled")["state"] == "cancelled"
-    office.approve(cancelled)
     unsettled = json.loads(restore(payer, folder / "backup").tool("recover --json").stdout)["unsettled"]
-    assert [(each["id"], each.get("goes_on")) for each in unsettled] == [("cancelled", None)]
+    assert not unsettled and payer.order("cancelled", "3 ETH")["state"] == "cancelled"
     assert payer.payment("paid")["state"] == "mined" and payer.pay("paid", LARGE) == first
     payer.pay("new", 1)
     assert payer.paid() == [LARGE, 1]

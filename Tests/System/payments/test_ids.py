@@ -37,13 +37,13 @@ def test_the_same_id_with_another_sender_receiver_value_or_data_is_a_conflict(pa
     assert [each.hash for each in payer.settle()] == [first] and len(payer.gateway.signed) == 1
 
 
-def test_a_correction_is_told_to_cancel_the_open_payment_before_it_takes_a_new_id(payer):
+def test_other_terms_are_told_to_correct_an_unsigned_payment_and_to_take_a_new_id_once_it_is_cancelled(payer):
     assert payer.start().order("invoice", "2 ETH")["state"] == "waiting"
-    assert "cancel it first" in payer.order("invoice", "3 ETH")["hint"]
+    assert "--correct" in payer.order("invoice", "3 ETH")["hint"]
     payer.cancel("invoice")
     payer.reaches("invoice", "cancelled")
     hint = payer.order("invoice", "3 ETH")["hint"]
-    assert "needs a new ID" in hint and "cancel it first" not in hint
+    assert "needs a new ID" in hint and "--correct" not in hint
 
 
 def test_repeats_at_the_same_moment_pay_once_and_equal_payments_with_two_ids_pay_twice(payer):

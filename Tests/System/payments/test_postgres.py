@@ -93,7 +93,7 @@ def test_a_paused_signer_that_wakes_up_with_a_signature_sends_nothing(payer):
     connection = payer.begin(payer.call("second", 2))
     switch(payer, standby)
     payer.gateway.on_signature = None
-    assert payer.cancel("second")["state"] == "cancelled"
+    assert payer.cancel("second")["cancelling"]  # the audit log has its signature
     payer.pay("third", 3)
     sleeper.process.send_signal(signal.SIGCONT)
     assert json.load(connection.getresponse())["error"]["data"]["reason"] in ("journal_unavailable", "address_in_use")
@@ -103,7 +103,7 @@ def test_a_paused_signer_that_wakes_up_with_a_signature_sends_nothing(payer):
     payer.kill()
     switch(payer, sleeper).process.wait()
     payer.pay("fourth", 4)
-    assert payer.paid() == [1, 3, 4] and payer.payment("second")["state"] == "cancelled"
+    assert payer.paid() == [1, 3, 4] and payer.reaches("second", "cancelled")
 
 
 def test_a_database_that_is_down_read_only_or_hanging_stops_sending_until_it_is_back(payer, server):

@@ -23,7 +23,8 @@ PAYMENTS = ROOT / "Sources/Payments"
 MODULES = {each.name for each in PAYMENTS.iterdir() if any(each.rglob("*.swift"))}
 PAYMENTS_PER_SEED = 200
 # A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
-SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500, "passing": 20}
+SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500, "passing": 20,
+                  "stops": 50}
 
 MAIN = """
 import Chains
@@ -59,6 +60,7 @@ extension SolanaNode {
                 case "decisions":
                     try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
                 case "passing": try await Simulation<SimulatedEVM>(seed: seed).runWithPassingConditions()
+                case "stops": try await StopStory<SimulatedEVM>(seed: seed).run()
                 case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
                 case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
                 case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
@@ -128,6 +130,10 @@ FAULTS_IN_DECISIONS = {
 FAULTS_IN_PASSING_CONDITIONS = {
     "a passing condition holds a payment": ("Engine+Review", "!payment.review.requiresApprovals", "false"),
 }
+FAULTS_IN_STOPS = {
+    "a cancellation is reported before the audit log has it": ("PaymentState", "!awaitsLog", "true"),
+    "a budget can pay a held or corrected ID": ("Stops", "[.hold, .correct, .cancel].contains($0.kind)", "false"),
+}
 # By the name of the test in SimulationTests.swift or FollowerTests.swift whose script must catch them.
 FAULTS_IN_SCRIPTS = {
     "restoredBackup": {
@@ -157,7 +163,7 @@ FAULTS_IN_SCRIPTS = {
         "the bookmark forgets a gap": ("LogComparison", "bookmark.gaps + reading.gaps", "reading.gaps")},
 }
 STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS,
-           "passing": FAULTS_IN_PASSING_CONDITIONS, **FAULTS_IN_SCRIPTS}
+           "passing": FAULTS_IN_PASSING_CONDITIONS, "stops": FAULTS_IN_STOPS, **FAULTS_IN_SCRIPTS}
 PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault, change in faults.items()]
 
 
@@ -215,6 +221,10 @@ def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, ch
 
 def test_no_rejected_id_is_mined_without_new_approvals(program):
     assert violation(program, 0, 1000, chain="decisions") == ""
+
+
+def test_what_a_person_stops_stays_stopped(program):
+    assert violation(program, 0, 500, chain="stops") == ""
 
 
 def test_no_passing_condition_holds_a_payment(program):

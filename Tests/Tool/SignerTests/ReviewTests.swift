@@ -81,8 +81,19 @@ struct ReviewTests {
         #expect(try payment("mined", in: records).attempts[0].receipt?.details.fee == Amount(42_000_000_000_000))
         #expect(try payment("rejected", in: records).standingRejection?.name == "dora")
         #expect(try payment("waiting", in: records).review.needsInbox)
-        #expect(try records.recoveredReview(of: PaymentID("rejected"), caller: "payouts")?.rejections.count == 1)
-        #expect(try records.recoveredReview(of: PaymentID("rejected"), caller: "another") == nil)
+        let id = PaymentID("rejected")
+        #expect(try records.recoveredReview(of: id, caller: "payouts", payer: "any")?.rejections.count == 1)
+        #expect(try records.recoveredReview(of: id, caller: "another", payer: "any") == nil)
+    }
+
+    @Test("the stops of a journal of version 29 keep their states, and are open until the audit log has them")
+    func version29() throws {
+        let records = try journal(ofVersion: 29)
+        let gone = try payment("gone", in: records)
+        #expect(gone.review.stops == [StoredStop(.cancel, of: gone.effect, status: .reported)])
+        #expect(gone.state.name == .cancelled && !gone.awaitsLog)
+        let open: [Payment<EVMFamily>] = try records.openPayments(of: try #require(records.accounts().first).number)
+        #expect(open.contains { $0.id == "gone" })
     }
 
     private func journal(ofVersion version: Int) throws -> Records {

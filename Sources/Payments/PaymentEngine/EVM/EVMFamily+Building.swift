@@ -44,7 +44,7 @@ extension EVMFamily {
         let used = max(reading.minedCount, stored.minedCount, stored.finalCount)
         let free = firstFreeNonce(from: max(reading.pendingCount, used), in: book)
         guard let earlier, case .only(let last) = earlier.permittedSlots else {
-            guard let named = order.transfer.nonce else { return free }
+            guard let named = order.transfer.nonce else { return book.yieldedSlots.first { $0 >= used } ?? free }
             try require(named, notBelow: used, norBehind: free, age: age, book)
             return named
         }
@@ -59,7 +59,7 @@ extension EVMFamily {
         }
         // A transaction that the audit log shows may be stuck in the pool, and can be signed again.
         let isOwnInPool = book.occupants(of: last).contains { $0.key == earlier.key }
-        guard last >= used, last >= reading.pendingCount || isOwnInPool else {
+        guard last >= used, last >= reading.pendingCount || isOwnInPool || book.yieldedSlots.contains(last) else {
             throw .mustWait(for: earlier, "has been used by a transaction that the signer hasn't identified yet")
         }
         return last
@@ -97,9 +97,7 @@ extension EVMFamily {
         let offset = book.offset(for: order, after: earlier, in: nonce)
         var unsigned = priced(order.transfer, at: nonce, offset: offset, quote, book)
         if order.continues, sentTransactions(in: nonce, book).isEmpty {
-            let shown = earlier?.keepsFeeLimit == true ? earlier?.maxFee.flatMap(FeeCap.init) : nil
-            let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: (settings.maxFee ?? shown)?.wei)
-            unsigned = bounds.fitting(unsigned, in: quote.reading.market)
+            unsigned = fittingFirstPrice(unsigned, of: order, after: earlier, quote)
         }
         // While approvals cover the exact bytes, these stay the same.
         if let earlier, earlier.maxFee == nil, earlier.transfer?.written == order.transfer.written,
@@ -115,7 +113,8 @@ extension EVMFamily {
         }
         return Draft(
             slot: nonce, transaction: transaction, isCancellation: false,
-            maxFee: approvedFee(for: transaction, of: order, after: earlier))
+            maxFee: approvedFee(for: transaction, of: order, after: earlier, quote),
+            lacksRoomToRise: lacksRoomToRise(unsigned, at: nonce, of: order, after: earlier, quote, book))
     }
 
     /// - Parameter offset: added to the gas or the price that the client has left open, only to change the bytes.
@@ -149,13 +148,13 @@ extension EVMFamily {
 
     /// nil if approvals cover the exact bytes.
     private func approvedFee(
-        for transaction: EVMTransaction, of order: Order<Self>, after earlier: Payment<Self>?
+        for transaction: EVMTransaction, of order: Order<Self>, after earlier: Payment<Self>?, _ quote: EVMQuote
     ) -> String? {
         // Another limit would make another request, which no one has approved or rejected.
         var limit = settings.maxFee?.text
         if limit == nil, earlier?.keepsFeeLimit == true { limit = earlier?.maxFee }
         // A payment that waits by itself must outlive its nonce, and prices that rise meanwhile.
-        if limit == nil, order.continues { limit = transaction.highestFee.times(Self.feeMultiple).description }
+        if limit == nil, order.continues { limit = feeLimitForApprovers(of: transaction.unsigned, quote).description }
         return limit != nil && transaction.unsigned.canBeFlexible ? limit : nil
     }
 

@@ -157,7 +157,8 @@ extension EthereumTransaction {
 
     /// Who gets what, without the names and symbols of the rules.
     package var summary: PaymentSummary {
-        if let transfer = tokenTransfer {
+        // A library can append bytes, which the token ignores.
+        if let to, value == .zero, let transfer = TokenTransfer(calling: to, with: Array(data.prefix(68))) {
             return PaymentSummary(
                 recipient: transfer.recipient.description, amount: "\(transfer.amount) units of \(transfer.token)")
         }

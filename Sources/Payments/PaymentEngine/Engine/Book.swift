@@ -32,6 +32,10 @@ package struct Book<Chain: ChainTypes>: Sendable {
     private(set) var undecided: Set<Slot> = []
     /// The payments whose requests must still leave the inbox.
     private(set) var withdrawing: Set<PaymentKey> = []
+    /// The payments with a stop that the audit log must still get.
+    private(set) var unlogged: Set<PaymentKey> = []
+    /// The stopped payments whose last sent transaction can still pay them.
+    private(set) var cancelling: Set<PaymentKey> = []
     private(set) var nextKey: PaymentKey
     /// By bytes, because earlier releases took two spellings of one text for two ids.
     private var keysByID: [[UInt8]: PaymentKey] = [:]
@@ -96,6 +100,16 @@ package struct Book<Chain: ChainTypes>: Sendable {
         payments(in: slot).contains { $0.attempts.contains { $0.slot == slot && $0.status == status } }
     }
 
+    /// The slots of the stopped payments whose cancellation was refused. The next payments take them, the lowest first.
+    var yieldedSlots: [Slot] {
+        cancelling.compactMap { key -> Slot? in
+            guard let payment = payments[key], payment.refusal != nil, let slot = payment.slotToCancel,
+                unmined.contains(slot), occupants(of: slot).last?.key == key
+            else { return nil }
+            return slot
+        }.sorted()
+    }
+
     var hasWatchedSlots: Bool { !keysBySlot.isEmpty }
 
     var watchedSlots: [Slot] { keysBySlot.keys.sorted() }
@@ -114,7 +128,9 @@ package struct Book<Chain: ChainTypes>: Sendable {
     }
 
     /// Adds or changes a payment.
-    mutating func save(_ payment: Payment<Chain>) {
+    mutating func save(_ changed: Payment<Chain>) {
+        var payment = changed
+        payment.closeIfCancelled()
         let old = payments[payment.key]
         if !statesBefore.keys.contains(payment.key) { statesBefore[payment.key] = .some(old) }
         replace(old, with: payment)
@@ -165,6 +181,12 @@ package struct Book<Chain: ChainTypes>: Sendable {
         if isPresent, !payment.isOpen { closed.insert(key) } else { closed.remove(key) }
         if payment.review.withdrawingSince != nil {
             if isPresent { withdrawing.insert(key) } else { withdrawing.remove(key) }
+        }
+        if payment.review.hasUnloggedStops {
+            if isPresent { unlogged.insert(key) } else { unlogged.remove(key) }
+        }
+        if payment.slotToCancel != nil {
+            if isPresent { cancelling.insert(key) } else { cancelling.remove(key) }
         }
         if let id = payment.id {
             keysByID[Array(id.utf8)] = isPresent ? key : nil

@@ -117,6 +117,8 @@ package struct Draft<Chain: ChainTypes>: Sendable {
     var fallbacks: [Chain.Transaction] = []
     /// How many dearer transactions the rules have refused.
     var refusedFees = 0
+    /// Whether its price is so near its limit that it must not be signed yet. It can still go to approvers.
+    var lacksRoomToRise = false
 
     var hasFlexibleApprovals: Bool { maxFee != nil }
 

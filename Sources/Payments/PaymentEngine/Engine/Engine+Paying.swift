@@ -17,8 +17,12 @@ extension Engine {
         from call: CallID
     ) {
         if let earlier { lookUp(earlier) }
+        if let recovered = order.terms.review.recovered, let payment = earlier.flatMap({ book[$0.key] }) {
+            apply(stopsOf: recovered, to: payment)
+        }
         // Such an order is not that payment, but the book now has it for `nextStep` to compare.
         let earlier = order.variant.repeatLooksLikeNewPayment ? nil : earlier.flatMap { book[$0.key] }
+        if beginCorrection(by: order, of: earlier, retry, from: call) { return }
         // A client repeats a payment after it has funded the wallet, for example.
         if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
         if let earlier { noteRepeat(of: earlier, by: order) }
@@ -37,12 +41,17 @@ extension Engine {
     }
 
     mutating func enqueueOwnJob() {
+        if !book.unlogged.isEmpty, stopWatch.isDue(at: now) {
+            return enqueue(.logStops(then: .success(.recorded)), from: nil)
+        }
+        if enqueueCancellations() { return }
         if let slot = schedule.nextBump() {
             if let newest = book.occupants(of: slot).last { enqueue(.bump(newest.key, slot), from: nil) }
             return
         }
         // Those that are being screened will need room too.
-        let hasRoom = hasRoom && book.unmined.count + jobsInScreening.count < settings.mostUnmined
+        let isBelowLimit = book.unmined.count + jobsInScreening.count < settings.mostUnmined
+        let hasRoom = hasRoom && (isBelowLimit || !book.yieldedSlots.isEmpty)
         while canScreenMore, let key = schedule.next(hasRoom: hasRoom, at: now) {
             guard let payment = book[key], payment.continues(as: settings.caller), maySign(payment),
                 let transfer = payment.transfer
@@ -61,6 +70,7 @@ extension Engine {
         guard !job.hasClientLeft else { throw .clientLeft }
         job.key = earlierPayment(of: order)?.key
         if let earlier = activePayment { lookUp(earlier) }
+        recordLoggedCancellation(of: order)
         markForScreening(by: order)
         let earlier = activePayment
         switch nextStep(for: order, after: earlier, retry, progress) {
@@ -82,7 +92,16 @@ extension Engine {
             guard let quote = try quote(for: .pay(order.terms, earlier: earlier, age: retry.age)) else { return }
             job.proceedToBuild(from: quote, with: clearance)
         case .build(let quote, let clearance): try build(order, retry, from: quote, clearance)
+        case .judgeRecipient(let question, let draft, let route):
+            job.awaitJudgement(of: draft, route)
+            perform(.judgeRecipient(question))
         case .dryRun(let draft):
+            // A new doubt changes the note, and so makes another request.
+            if let earlier, earlier.refusal?.request != nil, earlier.review.doubt == nil,
+                order.terms.review.doubt != nil
+            {
+                withdrawRequests(of: earlier.key)
+            }
             let payment = (earlier ?? blankPayment(for: order)).accepting(order.terms)
             var request = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
             request.positions = positions(for: payment)
@@ -175,6 +194,11 @@ extension Engine {
         let earlier = activePayment
         let isInInbox = earlier?.refusal?.request != nil && earlier?.state.name == .waiting
         let setback = error.setback
+        if let earlier, earlier.isStopped || order.variant.isOwnRetry && !earlier.continues(as: settings.caller) {
+            // The stop has come while the job was waiting, and its request may have entered the inbox since.
+            withdrawRequests(of: earlier.key)
+            return finish(result(ofRepeating: earlier, with: order) ?? .success(.recorded))
+        }
         // A hold that no rule can honor must not end a payment that would continue without it.
         if error.circumstance == .noApprovers, order.variant.isFromClient,
             earlier?.continues(as: settings.caller) == true
@@ -184,7 +208,7 @@ extension Engine {
         if setback.rejects(isInInbox: isInInbox, hasID: order.variant.hasID) {
             if let earlier {
                 if isInInbox, error.reason != Reason.rejected.rawValue { withdrawRequests(of: earlier.key) }
-                book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) }
+                book.update(earlier.key) { [now] in $0.reject(Refusal(error, after: nil), at: now) }
                 schedule.forget(earlier.key)
             }
             // An error would lead people to pay under a new id, while the gateway may hold a signature.
@@ -224,8 +248,13 @@ extension Engine {
         let isAbandoned = job.hasClientLeft && error.reason == Reason.requestTimeout.rawValue
         if isAbandoned, case .waiting(let known?, _) = payment.phase { refusal = known }
         payment.wait(for: order.terms, refusal, continues: continues, as: settings.caller, at: now)
+        // The audit log shows any other hold as a request for approvals.
+        let hasNotAsked = payment.review.exposure != .held || error.setback == .inboxFull
+        if continues, payment.review.isHeldOnArrival, hasNotAsked { payment.addHold(at: now) }
         // Most retries end as the one before, and need no write.
-        if payment.phase != earlier?.phase || order.variant.isFromClient { book.save(payment) }
+        if payment.phase != earlier?.phase || payment.review != earlier?.review || order.variant.isFromClient {
+            book.save(payment)
+        }
         return payment
     }
 

@@ -86,6 +86,10 @@ extension Engine {
     mutating func recover(_ recovered: RecoveredPayment<Family>) {
         if let earlier = recovered.earlier { book.adopt(earlier) }
         var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
+        if payment.isOutdated, payment.review.isCorrected(to: recovered.effect) {
+            payment.replaceTerms(by: recovered.effect, recovered.transfer, recovered.summary)
+            payment.phase = .waiting(.onlyLogged, continues: false)
+        }
         let staysUnchecked =
             recovered.isOld && !payment.continues(as: settings.caller)
             && payment.attempts.allSatisfy { $0.status == .unchecked }

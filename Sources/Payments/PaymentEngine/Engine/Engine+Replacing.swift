@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import NodeCache
 import SignerAPI
 import TextFormats
 
@@ -30,7 +31,11 @@ extension Engine {
         if case .mined(let receipt) = payment.state, payment.effect == order.terms.effect {
             return finish(.success(.transaction(receipt.transaction)))
         }
-        if payment.effect != order.terms.effect { neverSignAgain(payment) }
+        if payment.effect != order.terms.effect {
+            neverSignAgain(payment)
+            if payment.id != nil { storeCancellation(of: payment.key) }
+            nextCancellations = now.adding(settings.resendAfter)
+        }
         try signReplacement(for: .replace(order.terms, payment))
     }
 
@@ -40,6 +45,7 @@ extension Engine {
         guard let payment = book[key], book.unmined.contains(slot), book.occupants(of: slot).last?.key == key else {
             return finish(.success(.recorded))
         }
+        guard payment.slotToCancel == nil else { return finish(.success(.recorded)) }
         guard !wouldOutbidOtherJournal(payment, in: slot) else { return leavePrice(in: slot) }
         guard settings.bumps else { return try reprice(payment, in: slot) }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
@@ -77,62 +83,58 @@ extension Engine {
         dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee), asking: .newPrice(signing))
     }
 
+    /// The journal has the wish already.
     mutating func cancel(_ key: PaymentKey) throws(SignerError) {
         guard let payment = book[key] else { throw .tooLate }
-        // Even if this cancellation fails.
-        neverSignAgain(payment)
-        try requireCompleteJournal()
-        switch payment.state {
-        case .cancelled, .withdrawn:
-            finish(.success(.recorded))
-        case .waiting, .rejected:
-            guard Family.slots.allowsReplacements else { return try letExpire(payment) }
-            try withdraw(key)
-        case .sent:
-            guard Family.slots.allowsReplacements else { return try letExpire(payment) }
-            try outbid(payment)
-        case .mined, .failed, .replaced, .outcomeUnknown:
+        nextCancellations = now.adding(settings.resendAfter)
+        if payment.awaitsLog, try !logStops() { return }
+        switch (payment.state, payment.phase) {
+        case (.cancelled, _), (.withdrawn, _): finish(.success(.recorded))
+        case (.mined, _), (.failed, _), (.replaced, _), (.outcomeUnknown, _):
             throw .cannotCancel(inState: payment.state.name)
+        case (_, .sending) where Family.slots.allowsReplacements: try outbid(payment)
+        case (.waiting, _), (.rejected, _), (.sent, _): try leaveToChain(payment)
         }
+    }
+
+    /// Tries again the cancellations that weren't signed, unless the rules or a person have said no.
+    ///
+    /// - Returns: whether there are any.
+    mutating func enqueueCancellations() -> Bool {
+        guard !book.cancelling.isEmpty, now.hasReached(nextCancellations) else { return false }
+        let refusals: [String?] = [Reason.rejected.rawValue, Reason.notPermitted.rawValue]
+        let due = book.cancelling.sorted().filter { key in
+            guard let payment = book[key], let slot = payment.slotToCancel, family.mayBroadcast(in: slot) else {
+                return false
+            }
+            return book.occupants(of: slot).last?.key == key && !refusals.contains(payment.refusal?.reason)
+                && !jobs.contains { $0.concerns(payment) }
+        }
+        for key in due { enqueue(.cancel(key), from: nil) }
+        return !due.isEmpty
     }
 
     /// Signs a transaction that pays nothing, with the payment's nonce and a higher fee.
     private mutating func outbid(_ payment: Payment<Family>) throws(SignerError) {
-        if case .cancelled = payment.phase { return finish(.success(.recorded)) }
         guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
             throw .cannotCancel("A transaction with this payment's nonce has already been mined")
         }
-        guard book.occupants(of: slot).last?.key == payment.key else {
-            throw .cannotCancel("Another payment is taking over this payment's nonce")
-        }
+        // Another payment is taking the nonce, which cancels this one just as well.
+        guard book.occupants(of: slot).last?.key == payment.key else { return finish(.success(.recorded)) }
         try signReplacement(for: .cancel(payment, slot, isPooled: broadcaster.isPooled(slot)))
     }
 
-    /// `cancelled` leads people to pay again, so the node must first show that no attempt has been mined.
-    private mutating func withdraw(_ key: PaymentKey) throws(SignerError) {
-        guard let quote = try quote(for: nil), let payment = book[key] else { return }
-        // The quote can show a used nonce before a survey does, and the response must not depend on which was first.
-        let state = payment.state.name
-        guard [.waiting, .rejected].contains(state) else { throw .cannotCancel(inState: state) }
-        let open = payment.attempts.filter { $0.status == .open }
-        for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
-        try family.requireMatchingChain(forID: needsExplainedNonces)
-        stop(payment, "The signer has not sent this payment.")
-    }
-
-    /// The signer stops sending and rebuilding it. Its state is `cancelled` only once every attempt has expired.
-    private mutating func letExpire(_ payment: Payment<Family>) throws(SignerError) {
+    /// For a payment that has nothing to outbid. It's `cancelled` once each attempt has expired or lost its nonce.
+    private mutating func leaveToChain(_ payment: Payment<Family>) throws(SignerError) {
         guard !payment.attempts.contains(where: { $0.receipt != nil }) else {
             throw .cannotCancel("This payment's transaction has already been mined")
         }
-        if payment.isCancelRequested { return finish(.success(.recorded)) }
-        stop(payment, "No transaction was mined for this payment.")
-    }
-
-    private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
-        withdrawRequests(of: payment.key)
-        book.update(payment.key) { $0.phase = .cancelled(explanation: explanation) }
-        schedule.forget(payment.key)
+        let signed = payment.attempts.filter { $0.status == .open && $0.id != nil }
+        if Family.slots.canBeTakenByOthers, !signed.isEmpty {
+            // The audit log's transaction may be mined already, which no survey has seen yet.
+            guard let quote = try quote(for: nil) else { return }
+            for attempt in signed { try family.requireUnused(attempt.slot, by: quote, in: book) }
+        }
         finish(.success(.recorded))
     }
 

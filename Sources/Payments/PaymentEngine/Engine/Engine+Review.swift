@@ -18,6 +18,11 @@ extension Engine {
     /// A dry run's verdict, except that a passing condition makes a payment wait instead of asking people. A client
     /// that waits for its response has no other way than to ask them.
     func verdict(in run: DryRun) -> DryRun.Verdict {
+        if case .refused(let error) = run.verdict, run.passingCondition == nil,
+            error.reason == Reason.notPermitted.rawValue, let doubt = acceptedReview?.doubt
+        {
+            return .refused(.doubted(doubt, error))
+        }
         guard job.isContinuedBySigner else { return run.verdict }
         switch (run.verdict, run.passingCondition) {
         case (.needsApprovals, let condition?) where !requiresApprovals:
@@ -25,7 +30,7 @@ extension Engine {
         case (.refused, let condition?): return .refused(.waiting(for: condition, canAskPeople: false))
         case (.refused(let error), nil)
         where error.reason == Reason.notPermitted.rawValue && acceptedReview?.isHeldOnlyBySender == true:
-            return .refused(.noApprovers(error))
+            return .refused(.noApprovers(error, isLogged: acceptedReview?.isHeldByStop == true))
         case (.wouldSign, _), (.needsApprovals, _), (.refused, nil): return run.verdict
         }
     }
@@ -36,9 +41,15 @@ extension Engine {
             updateReview { [now] review in
                 review.compare(withInbox: run.requests, at: now)
                 if case .needsApprovals(entry: .some) = run.verdict, run.passingCondition == nil { review.hold() }
+                if run.isStopped, !review.isHeldByStop { review.hold() }
             }
         }
         try record(run.rejections)
+        guard let key = job.key, let logged = loggedRejections.removeValue(forKey: key) else { return }
+        updateReview { $0.merge(recovered: Review(rejections: logged)) }
+        if let order = job.order, let rejection = activePayment?.rejection(repeatedBy: order.terms) {
+            throw SignerError(rejection)
+        }
     }
 
     /// Records the response to the request for a payment's first signature.
@@ -57,6 +68,7 @@ extension Engine {
             updateReview { $0.add([rejection]) }
             if let ofList = rejection.ofList { rejectList(ofList) }
         }
+        if error.reason == Reason.paymentStopped.rawValue { updateReview { $0.hold() } }
         guard error.setback == .needsApprovals || error.setback == .inboxFull else { return }
         guard let condition = error.refusal?.passingCondition, !payment.review.requiresApprovals else {
             // Also if the inbox is full, because the client is told that approvers will see it.
@@ -82,7 +94,7 @@ extension Engine {
             if let key = job.key, new == nil { withdrawRequests(of: key) }
             throw SignerError(rejection)
         }
-        if let new, new.ofList.map(accepted.wasSent(after:)) != true { throw SignerError(new) }
+        if let new, accepted.applies(new), new.ofList.map(accepted.wasSent(after:)) != true { throw SignerError(new) }
     }
 
     /// Also stores what a recovery has found. It does nothing for a bump or a cancellation.
@@ -110,11 +122,11 @@ extension Engine {
                 !row.review.wasSent(after: rejection)
             else { continue }
             let own = Rejection(note: row.marked(row.note), with: rejection)
-            withdrawRequests(of: row.key)
-            book.update(row.key) {
+            book.update(row.key) { [now] in
                 $0.review.add([own])
-                $0.phase = .rejected(Refusal(SignerError(own), after: nil))
+                $0.reject(Refusal(SignerError(own), after: nil), at: now)
             }
+            withdrawRequests(of: row.key)
             schedule.forget(row.key)
         }
     }

@@ -56,9 +56,10 @@ extension Engine {
     func payments(losing slot: Slot, to transaction: TransactionID) -> Set<PaymentKey> {
         let occupants = book.occupants(of: slot)
         guard occupants.count > 1, let winner = occupants.first(where: { $0.attempt.id == transaction }),
-            !winner.attempt.isSent, let rival = book[winner.key], rival.isSignedForID,
-            rival.transfer.flatMap(Family.slot(namedIn:)) == nil
+            let rival = book[winner.key], rival.transfer.flatMap(Family.slot(namedIn:)) == nil
         else { return [] }
+        // A payment that has tried to take a stopped one's slot has decided nothing either.
+        guard rival.isStopped || !winner.attempt.isSent && rival.isSignedForID else { return [] }
         let losers = book.payments(in: slot).filter { payment in
             payment.key != winner.key && payment.id != nil && !payment.wasAskedToCancel && payment.isSending(in: slot)
         }
@@ -94,7 +95,9 @@ extension Engine {
 extension Payment {
     var isSignedForID: Bool { id != nil || refusal?.reason == Refusal.ofSignCall.reason }
 
-    fileprivate var wasAskedToCancel: Bool { review.afterLostSlot == .end || attempts.contains { $0.isCancellation } }
+    fileprivate var wasAskedToCancel: Bool {
+        isStopped || review.afterLostSlot == .end || attempts.contains { $0.isCancellation }
+    }
 
     /// Whether its last transaction was sent in this slot. One that has ended as `replaced` stays so.
     fileprivate func isSending(in slot: Slot) -> Bool {

@@ -14,6 +14,7 @@ extension Engine {
         try requireCompleteJournal()
         var payment = payment
         let draft = signing.draft
+        guard draft.isCancellation || !payment.isStopped else { throw .stillCancelling }
         let attempt = Attempt<Family>(
             slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation,
             lifetime: Family.slots.lifetime(ofAttemptAt: now))
@@ -47,6 +48,12 @@ extension Engine {
         if job.hasClientLeft, let order = job.order, !order.variant.hasID { throw .clientLeft }
         signing.isRepeat = try store(signed, for: signing)
         recoverRivals(in: signing.draft.slot, of: signed.id)
+        if !signing.draft.isCancellation, book[signing.key]?.isStopped == true {
+            // The stop has come while this was being signed.
+            watch.noteActivity(at: now)
+            return finish(
+                job.isContinuedBySigner || job.order == nil ? .success(.recorded) : .failure(.stillCancelling))
+        }
         job.awaitBroadcast(of: signed, signing)
         watch.noteActivity(at: now)
         broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
@@ -163,10 +170,33 @@ extension Engine {
             if let id = order.terms.id, id == payment.id, let first = payment.firstTransaction {
                 return finish(.success(.transaction(first)))
             }
-        case (.bump, _), (.cancel, _), (.check, _), (.compareWithChain, _), (.confirm, _): break
+        case (.correct(let order, _), _):
+            noteUnloggedStops(after: error)
+            return endCorrection(by: order, after: error)
+        case (.logStops(let result), _):
+            noteUnloggedStops(after: error)
+            if job.stopsWithoutPayment.isEmpty { return finish(result.withoutRejection) }
+        case (.cancel(let key), _): if book[key]?.awaitsLog == true { noteUnloggedStops(after: error) }
+        case (.bump, _), (.check, _), (.compareWithChain, _), (.confirm, _): break
+        }
+        // Such a cancellation continues by itself.
+        if case .cancel(let key) = job.task, book[key]?.isStopped == true, error.passesWithoutPerson {
+            return finish(.success(.recorded))
         }
         finish(.failure(error))
     }
+}
+
+extension Result<Reply, SignerError> {
+    /// While the audit log lacks a rejection, its client reads from the payment what that waits for.
+    fileprivate var withoutRejection: Self {
+        guard case .failure(let error) = self, [.rejected, .declined].contains(error.setback) else { return self }
+        return .success(.recorded)
+    }
+}
+
+extension SignerError {
+    fileprivate var passesWithoutPerson: Bool { setback == .outage || reason == Reason.noGrant.rawValue }
 }
 
 extension Job.Signing {
@@ -193,8 +223,9 @@ extension Payment {
         let expiry =
             expiredSignatures > 0
             ? "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))." : nil
-        guard expiry != nil || review.mark != nil else { return note }
-        var text = [expiry, review.mark, note].compactMap(\.self).joined(separator: " ")
+        let marks = [review.markOfCorrection, review.doubt.map { NoteMark.doubt.text($0) }, expiry, review.mark]
+        guard marks.contains(where: { $0 != nil }) else { return note }
+        var text = (marks + [note]).compactMap(\.self).joined(separator: " ")
         while text.utf8.count > SignatureOrder<Chain>.mostNoteBytes { text.removeLast() }
         return text
     }

@@ -31,6 +31,8 @@ package struct EngineSettings: Sendable {
     /// Whether the address is exempt from the audit log. It then signs only sweeps into the quorum's own wallets,
     /// names no position, and takes its nonce from the chain.
     package var isDepositAddress = false
+    /// Whether each recipient is judged before its first signature.
+    package var judgesRecipients = false
 
     package init(
         caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
@@ -66,6 +68,12 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var broadcaster = Broadcaster()
     var watch: Watch
     var withdrawals = InboxWatch()
+    /// When the engine next logs stops by itself.
+    var stopWatch = InboxWatch()
+    /// When it next tries the cancellations that weren't signed.
+    var nextCancellations = Moment(milliseconds: 0)
+    /// Those that the audit log has shown for waiting payments, until their next dry run.
+    var loggedRejections: [PaymentKey: [Rejection]] = [:]
     /// Those that this step has learned of.
     var rejectedLists: [RejectedList] = []
     /// The payments without an id whose client is about to get its response.
@@ -135,6 +143,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
         for change in changes where change.payment.state.name != .waiting {
             lastRequests[change.payment.key] = nil
             approvalsNeeded[change.payment.key] = nil
+            loggedRejections[change.payment.key] = nil
             schedule.forget(change.payment.key)
         }
         defer {
@@ -159,6 +168,11 @@ package struct Engine<Family: ChainFamily>: Sendable {
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
             jobs[place].receive(quote, at: now)
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
+        case .recipientJudged(let result):
+            continueJob { engine throws(SignerError) in try engine.recipientJudged(result) }
+        case .stopsLogged(let result):
+            if case .success(let position?) = result { standing.advance(to: position) }
+            continueJob { engine throws(SignerError) in try engine.loggingEnded(result) }
         case .dryRunEnded(let result):
             if case .success(let run) = result, let position = run.position { standing.advance(to: position) }
             continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
@@ -189,7 +203,13 @@ package struct Engine<Family: ChainFamily>: Sendable {
             submit(ClassifiedOrder(fromClient: order, settings), after: earlier, retry, from: call)
         case .cancel(let payment):
             lookUp(payment)
+            storeCancellation(of: payment.key)
             enqueue(.cancel(payment.key), from: call)
+        case .stop(let payments, let wish): stop(payments, as: wish, from: call)
+        case .cancelUnreceived(let stops, let decisions): cancel(stops, decisions, from: call)
+        case .takeDecisions(let decisions):
+            take(decisions)
+            reply(.success(.recorded), to: call)
         case .compareWithChain: enqueue(.compareWithChain, from: call)
         case .check: enqueue(.check, from: call)
         case .explain(let count):
@@ -229,6 +249,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
             continueJob { engine throws(SignerError) in
                 switch job.task {
                 case .pay(let order, let retry): try engine.pay(order, retry, progress)
+                case .correct(let order, _): try engine.correct(by: order)
+                case .logStops(let result): if try engine.logStops() { engine.finish(result) }
                 case .bump(let key, let slot): try engine.bump(key, in: slot, progress)
                 case .cancel(let key): try engine.cancel(key)
                 case .compareWithChain: try engine.compareWithChain()
@@ -263,6 +285,11 @@ package struct Engine<Family: ChainFamily>: Sendable {
     ///
     /// - Parameter delivering: a payment without an id whose repeat mark ends once the client has this reply.
     mutating func finish(_ result: Result<Reply, SignerError>, delivering key: PaymentKey? = nil) {
+        if mustLogBeforeReply {
+            lastJob += 1
+            jobs[0] = Job(number: lastJob, task: .logStops(then: result), call: jobs[0].call, hint: nil)
+            return
+        }
         let job = jobs.removeFirst()
         guard let call = job.call else { return }
         let awaitsDelivery = key != nil && !job.hasClientLeft

@@ -17,8 +17,12 @@ package enum Event<Family: ChainFamily>: Sendable {
     case delivered(CallID)
     case quoted(job: Int, Result<Family.Quote, SignerError>)
     case screened(job: Int, ScreeningVerdict)
+    /// The doubt about the recipient; nil if there is none.
+    case recipientJudged(Result<String?, SignerError>)
     case dryRunEnded(Result<DryRun, SignerError>)
     case logRead(LogReport)
+    /// With the next position, if the gateway gives one.
+    case stopsLogged(Result<String?, SignerError>)
     /// The rejections and the position are those that the gateway has reported with the signature.
     case signed(Result<SignedBytes, SignerError>, rejections: Rejections = Rejections(), position: String? = nil)
     case broadcastEnded(BroadcastReply)
@@ -44,6 +48,11 @@ package enum EngineRequest<Family: ChainFamily>: Sendable {
     ///   or if it names none, the last equal one that is paid and final.
     case pay(Order<Family>, earlier: Payment<Family>?, Retry)
     case cancel(Payment<Family>)
+    /// Replies after one try to log the stops. The payments then say how they stand.
+    case stop([Payment<Family>], StopWish)
+    /// Fails unless the audit log gets these stops of IDs without a payment.
+    case cancelUnreceived([PaymentStop], [LoggedDecision<Family>])
+    case takeDecisions([LoggedDecision<Family>])
     /// Fails with the error that a new id would get.
     case check
     /// Fails if the chain has a transaction that neither the journal nor the audit log explains.
@@ -83,9 +92,11 @@ package enum EngineAction<Family: ChainFamily>: Sendable {
     ///   - wasAccepted: whether it was accepted earlier, under rules that may have changed since.
     case quote(job: Int, Family.QuoteRequest, order: Order<Family>?, wasAccepted: Bool)
     case screen(job: Int, Order<Family>)
+    case judgeRecipient(RecipientQuestion)
     case dryRun(SignatureOrder<Family>)
     case sign(SignatureOrder<Family>)
     case readLog(LogDemand)
+    case logStops([PaymentStop], positions: [String])
     case broadcast(Broadcast<Family>)
     case rebroadcast(Broadcast<Family>)
     case survey(Family.SurveyRequest)
@@ -159,6 +170,8 @@ package struct DryRun: Sendable {
     /// Set if nothing else keeps a rule from permitting it.
     var passingCondition: PassingCondition?
     var listRejection: ListRejection?
+    /// Whether the gateway would withhold a signature without approvals, because of a stop.
+    package var isStopped = false
     /// For the request that follows, if the dry run has named a position.
     package var position: String?
 

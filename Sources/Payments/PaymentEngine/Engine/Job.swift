@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import NodeCache
 import SignerAPI
 import TextFormats
@@ -9,8 +10,11 @@ import TextFormats
 struct Job<Family: ChainFamily>: Sendable {
     enum Task: Sendable {
         case pay(ClassifiedOrder<Family>, EngineRequest<Family>.Retry)
+        case correct(ClassifiedOrder<Family>, EngineRequest<Family>.Retry)
         case bump(PaymentKey, Slot)
         case cancel(PaymentKey)
+        /// - Parameter then: its reply, once the audit log has all stops.
+        case logStops(then: Result<Reply, SignerError>)
         case check
         case compareWithChain
         case confirm(LackingTransactions?)
@@ -23,11 +27,13 @@ struct Job<Family: ChainFamily>: Sendable {
         /// For the broadcaster, which finds out whether the node has dropped an equal payment.
         case detectingDrops
         case quoting(then: Progress)
+        case judgingRecipient(Draft<Family>, Route)
         case dryRun(Question)
+        case loggingStops([PaymentStop])
         case signing(Signing)
         /// The gateway has refused the request until the audit log is read.
         case readingLog(Signing, since: Moment)
-        /// The same for the dry run of a new transaction, which has left no attempt.
+        /// The same for stops, and for the dry run of a new transaction. Neither leaves an attempt.
         case readingLogForDraft(since: Moment)
         case broadcasting(Signing, SignedBytes)
     }
@@ -101,7 +107,7 @@ struct Job<Family: ChainFamily>: Sendable {
     }
 
     let number: Int
-    let task: Task
+    private(set) var task: Task
     /// Where its reply goes; nil if the engine has started the job by itself.
     let call: CallID?
     /// What has woken its payment.
@@ -118,6 +124,11 @@ struct Job<Family: ChainFamily>: Sendable {
     /// The same when its payment's transaction was built.
     var importCountOfDraft: Int?
     var screening: (verdict: ScreeningVerdict, time: Moment)?
+    var isRecipientJudged = false
+    /// Those of IDs without a payment that it must still log.
+    var stopsWithoutPayment: [PaymentStop] = []
+    /// Whether a gateway has admitted a stop for it.
+    var hasLoggedStops = false
 
     init(number: Int, task: Task, call: CallID?, hint: InboxHint?) {
         self.number = number
@@ -128,12 +139,13 @@ struct Job<Family: ChainFamily>: Sendable {
 
     var order: ClassifiedOrder<Family>? { if case .pay(let order, _) = task { order } else { nil } }
 
-    /// Whether it's a retry or a bump that no client has asked for.
+    /// Whether no client has asked for it.
     var isEnginesOwn: Bool {
         switch task {
         case .pay(let order, _): order.variant.isOwnRetry
         case .bump: true
-        case .cancel, .check, .compareWithChain, .confirm: false
+        case .cancel, .logStops: call == nil
+        case .correct, .check, .compareWithChain, .confirm: false
         }
     }
 
@@ -145,12 +157,16 @@ struct Job<Family: ChainFamily>: Sendable {
     /// The transaction that it's working on.
     var draft: Draft<Family>? {
         switch stage {
-        case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft, _)): draft
+        case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft, _)),
+            .judgingRecipient(let draft, _):
+            draft
         case .dryRun(.opening(let signing)), .dryRun(.replacement(let signing)), .dryRun(.newPrice(let signing)),
             .signing(let signing),
             .readingLog(let signing, _), .broadcasting(let signing, _):
             signing.draft
-        case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest), .readingLogForDraft: nil
+        case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest), .readingLogForDraft,
+            .loggingStops:
+            nil
         }
     }
 
@@ -164,11 +180,37 @@ struct Job<Family: ChainFamily>: Sendable {
 
     func concerns(_ payment: Payment<Family>) -> Bool {
         switch task {
-        case .pay(let order, _):
+        case .pay(let order, _), .correct(let order, _):
             key == payment.key || order.variant.hasID && order.terms.id == payment.id
                 || order.mustBeUnique && order.terms.effect == payment.effect
         case .bump(let key, _), .cancel(let key): key == payment.key
-        case .check, .compareWithChain, .confirm: false
+        case .logStops, .check, .compareWithChain, .confirm: false
+        }
+    }
+
+    mutating func add(doubt: String) { changeOrder { $0.review.doubt = doubt } }
+
+    /// - Parameter reviews: what the audit log has shown, by ID.
+    /// - Returns: whether that is news for its order.
+    mutating func receive(_ reviews: [String: Review]) -> Bool {
+        var isNews = false
+        changeOrder { order in
+            guard let id = order.id, let review = reviews[PaymentID(id).text] else { return }
+            isNews = order.review.recovered != review
+            order.review.recovered = review
+        }
+        return isNews
+    }
+
+    private mutating func changeOrder(_ change: (inout Order<Family>) -> Void) {
+        switch task {
+        case .pay(var order, let retry):
+            change(&order.terms)
+            task = .pay(order, retry)
+        case .correct(var order, let retry):
+            change(&order.terms)
+            task = .correct(order, retry)
+        case .bump, .cancel, .logStops, .check, .compareWithChain, .confirm: break
         }
     }
 }
@@ -179,6 +221,14 @@ struct Job<Family: ChainFamily>: Sendable {
 // its next step.
 
 extension Job {
+    mutating func awaitLogging(of stops: [PaymentStop]) { stage = .loggingStops(stops) }
+
+    /// Ends the part of a correction that is its own.
+    mutating func proceedToPayment() {
+        if case .correct(let order, let retry) = task { task = .pay(order, retry) }
+        startOver()
+    }
+
     mutating func awaitDropDetection() { stage = .detectingDrops }
 
     /// Does nothing unless the job waits for that.
@@ -219,6 +269,8 @@ extension Job {
 
     mutating func clear(_ draft: Draft<Family>, _ route: Route) { stage = .ready(.cleared(draft, route)) }
 
+    mutating func awaitJudgement(of draft: Draft<Family>, _ route: Route) { stage = .judgingRecipient(draft, route) }
+
     mutating func awaitSignature(_ signing: Signing) { stage = .signing(signing) }
 
     /// - Parameter signing: nil after a dry run.
@@ -236,6 +288,7 @@ extension Job {
     /// For a job whose payment may be paid already, or whose slot may be taken.
     mutating func startOver() {
         quote = .missing
+        isRecipientJudged = false
         stage = .ready(.new)
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import NodeCache
 import SignerAPI
 import TextFormats
@@ -31,6 +32,7 @@ enum NextStep<Family: ChainFamily> {
     case quote(Job<Family>.Clearance?)
     case build(Family.Quote, Job<Family>.Clearance?)
     case dryRun(Draft<Family>)
+    case judgeRecipient(RecipientQuestion, Draft<Family>, Job<Family>.Route)
     case askPeople(Draft<Family>)
     case sign(Draft<Family>)
 }
@@ -47,6 +49,9 @@ extension Engine {
         if let step = repeatWithoutID(order, progress) ?? end(of: order, after: earlier) { return step }
         if let earlier, let step = repeatedDryRun(of: earlier, for: order, retry, progress) { return step }
         if let step = delay(of: order, after: earlier) { return step }
+        if case .cleared(let draft, let route) = progress, let question = question(about: order) {
+            return .judgeRecipient(question, draft, route)
+        }
         switch progress {
         case .new, .checkedForDrops: return .quote(nil)
         case .needsQuote(let clearance): return .quote(clearance)
@@ -72,10 +77,15 @@ extension Engine {
 
     private func end(of order: ClassifiedOrder<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
         if let earlier {
-            if order.variant.isOwnRetry, !earlier.continues(as: settings.caller) { return .reply(.success(.recorded)) }
+            let isWanted = earlier.continues(as: settings.caller) && earlier.effect == order.terms.effect
+            if order.variant.isOwnRetry, !isWanted { return .reply(.success(.recorded)) }
             if order.variant.isFromClient, let result = result(ofRepeating: earlier, with: order) {
                 return .reply(result)
             }
+        }
+        let effect = order.terms.effect
+        if let conflict = (earlier?.review ?? order.terms.review.recovered)?.conflict(withEffect: effect) {
+            return order.variant.isFromClient ? .reply(.failure(conflict)) : .fail(conflict)
         }
         do {
             try requireCompleteJournal()
@@ -111,7 +121,7 @@ extension Engine {
         if payment.isCancelRequested { return closed }
         let canBeSigned = [.waiting, .rejected].contains(payment.state.name) || payment.hasExpiredTooOften
         if canBeSigned, lacksScreening(for: payment, order) { return .failure(.lacksScreening) }
-        let addsHold = order.terms.review.requiresApprovals && !payment.review.requiresApprovals
+        let addsHold = order.terms.review.holds && !payment.review.requiresApprovals
         switch payment.state {
         case .sent where payment.hasExpiredTooOften: return nil
         case .waiting where order.variant.signerContinues && payment.continues(as: settings.caller) && !addsHold:
@@ -212,6 +222,9 @@ extension Engine {
     // MARK: Waiting for a turn
 
     private func delay(of order: ClassifiedOrder<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
+        if earlier?.review.stops.contains(where: { $0.kind == .correct && $0.status != .logged }) == true {
+            return .fail(.correctionUnlogged)
+        }
         if let earlier, !hasFreeSlot(earlier, for: order) {
             return .fail(.mustWait(for: earlier, "belongs to another payment that is not final yet"))
         }
@@ -222,17 +235,21 @@ extension Engine {
     private func hasFreeSlot(_ payment: Payment<Family>, for order: ClassifiedOrder<Family>) -> Bool {
         switch payment.permittedSlots {
         case .any: true
-        case .only(let slot): !book.isTaken(slot) || order.variant.namedSlot == slot
+        case .only(let slot): !book.isTaken(slot) || order.variant.namedSlot == slot || book.yieldedSlots.contains(slot)
         case .none: false
         }
     }
 
-    var hasRoom: Bool { book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined) }
+    /// A stopped payment's slot holds up all later ones, so there's always room to take it.
+    var hasRoom: Bool {
+        book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined)
+            || !book.yieldedSlots.isEmpty
+    }
 
     func mustQueue(_ variant: OrderVariant) -> Bool {
         // A client that numbers its transactions also decides how many are unmined.
         guard variant.signerChoosesSlot else { return false }
-        guard variant.signerContinues else { return book.unmined.count >= settings.mostUnmined }
+        guard variant.signerContinues else { return book.unmined.count >= settings.mostUnmined && !hasRoom }
         let wouldOvertakeBacklog = variant.isFromClient && isStarted && schedule.hasBacklog
         return !hasRoom || wouldOvertakeBacklog
     }

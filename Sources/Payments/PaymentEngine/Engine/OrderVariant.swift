@@ -8,7 +8,7 @@ import TextFormats
 
 /// An order as the engine works on it.
 struct ClassifiedOrder<Family: ChainFamily>: Sendable {
-    let terms: Order<Family>
+    var terms: Order<Family>
     let variant: OrderVariant
     /// Whether it's refused if it equals a recent payment.
     private(set) var mustBeUnique = false

@@ -13,7 +13,7 @@ package struct Payment<Chain: ChainTypes>: Sendable {
     package let key: PaymentKey
     package let id: String?
     /// See ``Order/effect``. Empty if the payment was recovered from a log that doesn't show all of its content.
-    package let effect: [UInt8]
+    package internal(set) var effect: [UInt8]
     package let created: Moment
     package var note: String?
     package var summary: PaymentSummary
@@ -96,7 +96,7 @@ package struct Payment<Chain: ChainTypes>: Sendable {
     /// Whether the engine must keep it in memory.
     package var isOpen: Bool {
         if repeatMark != nil || attempts.contains(where: { $0.status.isWatched }) { return true }
-        return state.name == .waiting || review.withdrawingSince != nil
+        return state.name == .waiting || review.withdrawingSince != nil || review.hasUnloggedStops
     }
 }
 
@@ -105,7 +105,7 @@ package enum PaymentPhase: Equatable, Sendable {
     /// - Parameter continues: whether the signer requests the signature again by itself.
     case waiting(Refusal?, continues: Bool)
     case rejected(Refusal)
-    /// A person cancelled it while the signer had no signature.
+    /// A person has cancelled it, and the signer has no transaction to outbid.
     case cancelled(explanation: String)
     case sending(Sending)
 }

@@ -15,7 +15,7 @@ package enum PaymentState: Equatable, Sendable {
     /// - Parameter by: the transaction of another payment.
     case replaced(by: Receipt)
     case cancelled(by: Receipt)
-    /// Cancelled while the signer had no signature.
+    /// Cancelled without a transaction of its own.
     case withdrawn(explanation: String)
     case outcomeUnknown(explanation: String)
 
@@ -80,6 +80,7 @@ extension Payment {
     var milestone: Milestone? {
         let state = state
         if case .waiting(nil, _) = state { return nil }
+        if awaitsLog, state.name == .waiting, !continuesOrAsks { return nil }
         // A new journal must not repeat years of events.
         if attempts.contains(where: { $0.status == .unchecked }) { return nil }
         let isOpen = StateName.open.contains(state.name)
@@ -90,6 +91,9 @@ extension Payment {
         return Milestone(
             state: state.name, isFinal: isFinal, inboxRequest: isOpen ? refusal?.request : nil, isStopped: isStopped)
     }
+
+    /// False if it only waits to be reported as cancelled or rejected.
+    private var continuesOrAsks: Bool { if case .waiting = phase { true } else { false } }
 
     /// `mined` is reported from the first block. Bad news waits for finality, because it leads people to pay again.
     package var state: PaymentState {
@@ -108,15 +112,21 @@ extension Payment {
         switch phase {
         case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
         case .rejected(var refusal):
-            guard canStillBeMined else { return .rejected(refusal) }
+            guard canStillBeMined else { return awaitsLog ? .waiting(refusal, continues: false) : .rejected(refusal) }
             refusal.explanation =
                 "\(refusal.explanation ?? "") An earlier transaction for this payment can still be mined."
             return .waiting(refusal, continues: false)
         case .cancelled(let explanation):
-            return canStillBeMined ? stateWhileCancelling : .withdrawn(explanation: explanation)
+            let isLive = attempts.contains { $0.status.isWatched && ($0.id != nil || $0.expires) }
+            if isLive { return stateWhileCancelling }
+            if !awaitsLog { return .withdrawn(explanation: explanation) }
+            return .waiting(Refusal(explanation: "The payment is being cancelled."), continues: false)
         case .sending(let sending):
             guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
-            return other.result == .cancellation ? .cancelled(by: other) : .replaced(by: other)
+            if other.result == .cancellation { return .cancelled(by: other) }
+            guard isStopped else { return .replaced(by: other) }
+            let words = PaymentState.replaced(by: other).explanation ?? ""
+            return awaitsLog ? .sent(sending) : .withdrawn(explanation: words)
         }
     }
 
@@ -169,8 +179,7 @@ extension Payment {
 
     /// Whether a person has cancelled it, or the last transaction that was sent for it is a cancellation.
     package var isCancelRequested: Bool {
-        if case .cancelled = phase { return true }
-        return attempts.last { $0.isSent }?.isCancellation == true
+        isStopped || attempts.last { $0.isSent }?.isCancellation == true
     }
 
     private var uncertainty: String? {

@@ -48,7 +48,8 @@ package struct Rejections: Sendable {
     package init(among requests: [PaymentRequest] = [], ofList: ListRejection? = nil) {
         self.ofList = ofList
         for request in requests {
-            guard let given = request.rejection else { continue }
+            // Another caller's rejection only holds the payment, so that the approvers see who asks now.
+            guard let given = request.rejection, request.otherCaller == nil else { continue }
             var rejection = Rejection(
                 note: request.note, name: given.name, reason: given.reason, request: Hex.encode(request.identifier))
             rejection.listTime = given.listTime.map { Moment(milliseconds: $0) }

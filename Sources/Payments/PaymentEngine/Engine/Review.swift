@@ -61,17 +61,32 @@ package struct Review: Equatable, Sendable {
     /// Set until the gateway has confirmed that its requests have left the inbox.
     package var withdrawingSince: Moment?
     package var afterLostSlot = AfterLostSlot.signAgain
+    /// Its own, and those that the audit log has shown. The oldest is first.
+    package var stops: [StoredStop] = []
+    /// Why the last try to log them has failed.
+    package var logObstacle: String?
+    /// For approvers: what it paid before its last correction.
+    package var earlierTerms: String?
+    /// For approvers: why its recipient is in doubt.
+    package var doubt: String?
+    /// The other addresses for which the same caller has had its ID signed.
+    package var signedFrom: [String] = []
 
     package init(exposure: Exposure = .unseen, rejections: [Rejection] = []) {
         self.exposure = exposure
         self.rejections = rejections
     }
 
-    package var requiresApprovals: Bool { isHeldBySender || concernsPeople }
+    package var requiresApprovals: Bool { isHeldBySender || doubt != nil || isHeldByStop || concernsPeople }
 
-    var isHeldOnlyBySender: Bool { isHeldBySender && !concernsPeople }
+    var isHeldOnlyBySender: Bool { (isHeldBySender || isHeldByStop) && !concernsPeople }
 
-    private var concernsPeople: Bool { exposure == .held || !rejections.isEmpty || sentAfter != nil }
+    /// Whether its order or its list holds it, so that the audit log shows nothing until it enters the inbox.
+    var isHeldOnArrival: Bool { isHeldBySender || isSentAfterRejection }
+
+    private var isSentAfterRejection: Bool { sentAfter != nil }
+
+    private var concernsPeople: Bool { exposure == .held || !rejections.isEmpty || isSentAfterRejection }
 
     /// Whether a person has rejected this very payment, rather than its whole list.
     package var wasRejectedAlone: Bool { rejections.contains { $0.listTime == nil } }
@@ -91,18 +106,22 @@ package struct Review: Equatable, Sendable {
     /// The newest rejection with this note, except those of a list that it was sent again after. A missing note equals
     /// an empty one.
     package func rejection(ofNote note: String?) -> Rejection? {
-        rejections.last { $0.note ?? "" == note ?? "" && $0.ofList.map(wasSent(after:)) != true }
+        rejections.last { $0.note ?? "" == note ?? "" && $0.ofList.map(wasSent(after:)) != true && applies($0) }
     }
 
     /// For an order whose payment is already under way.
     mutating func accept(repeat terms: ReviewTerms) {
         if let recovered = terms.recovered { merge(recovered: recovered) }
         if terms.requiresApprovals { isHeldBySender = true }
+        if doubt == nil { doubt = terms.doubt }
     }
 
     /// For an order whose payment is new, or has stopped.
     mutating func accept(submission terms: ReviewTerms, keepsWish: Bool) {
-        if !keepsWish { isHeldBySender = false }
+        if !keepsWish {
+            isHeldBySender = false
+            doubt = nil
+        }
         accept(repeat: terms)
         isSentAgain = wasRejectedAlone
         sentAfter = Self.last(of: [lastListRejection, terms.listRejection])
@@ -117,8 +136,9 @@ package struct Review: Equatable, Sendable {
 
     /// What stops it as a row of a file, whatever its note is, because a file's notes can change with every export.
     package func rejectionOfRow(sendsAgain: Bool) -> Rejection? {
-        if let own = rejections.last(where: { $0.listTime == nil }) { return own }
-        return sendsAgain ? nil : rejections.last { $0.ofList.map(wasSent(after:)) == false }
+        let standing = rejections.filter(applies)
+        if let own = standing.last(where: { $0.listTime == nil }) { return own }
+        return sendsAgain ? nil : standing.last { $0.ofList.map(wasSent(after:)) == false }
     }
 
     /// Nothing ends a hold: no budget that refills, no change of rules, no restart and no repeat.
@@ -175,11 +195,18 @@ package struct Review: Equatable, Sendable {
 
     /// Adds what a recovery has found in the audit log.
     package mutating func merge(recovered: Review) {
+        merge(stopsOf: recovered)
         // The audit log doesn't tell a list's rejection from that of one row.
         let ofLists = rejections.filter { $0.listTime != nil }
         add(recovered.rejections.filter { logged in !ofLists.contains { $0.note ?? "" == logged.note ?? "" } })
         if case .inInbox = exposure { return }
         if recovered.exposure == .held { exposure = .held }
+    }
+
+    mutating func merge(stopsOf recovered: Review) {
+        merge(stops: recovered.stops)
+        let known = signedFrom
+        signedFrom += recovered.signedFrom.filter { !known.contains($0) }
     }
 }
 
@@ -189,6 +216,10 @@ package struct ReviewTerms: Sendable {
     package var requiresApprovals = false
     /// Whether a payment that was rejected with its whole list asks again.
     package var sendsAgain = false
+    /// Whether its sender means to change the terms of a payment that was never signed.
+    package var corrects = false
+    /// Why its recipient is in doubt, as a sentence for approvers.
+    package var doubt: String?
     /// What a recovery has found for its ID.
     package var recovered: Review?
     /// The last rejection of its list.
@@ -198,4 +229,7 @@ package struct ReviewTerms: Sendable {
         self.requiresApprovals = requiresApprovals
         self.sendsAgain = sendsAgain
     }
+
+    /// Whether the order itself requires approvals.
+    package var holds: Bool { requiresApprovals || doubt != nil }
 }

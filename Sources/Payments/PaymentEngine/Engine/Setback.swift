@@ -58,7 +58,7 @@ extension SignerError {
         switch Reason(rawValue: reason) {
         case .approvalRequired: return refusal != nil && openRequest == nil ? .inboxFull : .needsApprovals
         case .frozen, .wrongState, .rulesRequired, .rulesExpired, .floorUnknown, .stateUnwritable: return .outage
-        case .noGrant, .inboxFull: return .delay
+        case .noGrant, .inboxFull, .paymentStopped: return .delay
         case .rejected, .notPermitted: return .rejected
         case .overBudget: return .declined
         default: break
@@ -171,11 +171,13 @@ extension SignerError {
         "The fee is over --max-fee, or over the limit that approvers were shown. The payment continues once fees drop."
     ).marked(as: .passingCondition)
 
-    /// For a hold that the sender has asked for.
-    package static func noApprovers(_ refusal: SignerError) -> SignerError {
-        SignerError(
-            .failed, .notPermitted, refusal.sentence,
-            hint: "send it without --hold or require_approvals, or ask the members for a rule with approvals"
+    /// For a hold that the sender has asked for, or a correction.
+    ///
+    /// - Parameter isLogged: whether the audit log has it, so that it stays with the ID.
+    package static func noApprovers(_ refusal: SignerError, isLogged: Bool = false) -> SignerError {
+        let way = isLogged ? "send it under a new ID" : "send it without --hold or require_approvals"
+        return SignerError(
+            .failed, .notPermitted, refusal.sentence, hint: "\(way), or ask the members for a rule with approvals"
         ).marked(as: .noApprovers)
     }
 
@@ -282,11 +284,17 @@ extension Payment {
         if state.name == .outcomeUnknown {
             return "it may have been paid, so find its outcome before you use a new ID for a correction"
         }
-        let correction =
-            StateName.open.contains(state.name)
-            ? "to correct it, cancel it first, and use a new ID once it's cancelled; another payment needs a new ID too"
-            : "a corrected or additional payment needs a new ID"
-        return correction + "; to retry this one, repeat the original request"
+        let retry = "; to retry this one, repeat the original request"
+        if canBeCorrected {
+            return "to correct it, keep its chain and sender, and set correct, or run renclave send with --correct; "
+                + "another payment needs its own ID" + retry
+        }
+        guard StateName.open.contains(state.name) else {
+            return "a corrected or additional payment needs a new ID" + retry
+        }
+        return
+            "to correct it, cancel it first, and use a new ID once it's cancelled; another payment needs a new ID too"
+            + retry
     }
 
     fileprivate var lastSlotText: String { attempts.last.map { "\($0.slot)" } ?? "?" }

@@ -68,9 +68,11 @@ enum PostgresSchema {
     private static let nodeCauses = JournalSchema.nodeCauses.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
 
     /// The same for the table.
-    private static let lists = JournalSchema.lists.replacing("text NOT NULL", with: #"text COLLATE "C" NOT NULL"#)
+    private static let lists: String =
+        JournalSchema.lists.replacing("text NOT NULL", with: #"text COLLATE "C" NOT NULL"#)
         .replacing("CREATE TABLE", with: "CREATE TABLE IF NOT EXISTS")
         .replacing("CREATE INDEX", with: "CREATE INDEX IF NOT EXISTS")
+        + JournalSchema.heldLists.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
 
     private static let numbering = ["accounts", "payments", "events"].map { table in
         """
@@ -104,7 +106,7 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 9"
+        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 10"
         guard let row = try database.run(sql).first else { return }
         let version: Int64 = try row["version"]
         let history = JournalHistory(database: database)
@@ -121,6 +123,7 @@ enum PostgresSchema {
         }
         try database.execute(script: nodeCauses + lists)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
+        try Records(database: database).addStopsOfEarlierRelease()
         try history.raiseVersion(isOriginal: isOriginal)
     }
 

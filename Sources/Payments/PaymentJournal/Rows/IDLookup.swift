@@ -17,8 +17,8 @@ package struct IDLookup: Sendable {
     }
 
     fileprivate var queries: [Statement] {
-        Records.queries(ofID: id) + [Records.query(ofSigned: id), Records.query(ofReviews: id, caller: caller)]
-            + (list.map { [Records.query(ofRejectedList: $0, caller: caller)] } ?? [])
+        Records.queries(ofID: id) + [Records.query(ofSigned: id), Records.query(ofReviews: id)]
+            + (list.map { [Records.query(ofStoppedList: $0, caller: caller)] } ?? [])
     }
 }
 

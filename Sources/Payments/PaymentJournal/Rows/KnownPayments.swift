@@ -10,7 +10,7 @@ package struct KnownPayments: Sendable {
     private struct Entry: Sendable {
         let state: StateName
         let isOpen: Bool
-        let wasInInbox: Bool
+        let review: Review
         var attempts: [(slot: Slot, transaction: TransactionID?)] = []
     }
 
@@ -26,8 +26,7 @@ package struct KnownPayments: Sendable {
             let (id, review, slot): (String, Review?, Slot?) = try (row["id"], row["review"], row["slot"])
             var entry =
                 try payments[id]
-                ?? Entry(
-                    state: row["state"], isOpen: row["is_open"], wasInInbox: review?.exposure ?? .unseen != .unseen)
+                ?? Entry(state: row["state"], isOpen: row["is_open"], review: review ?? Review())
             if let slot { entry.attempts.append((slot, try row["hash"])) }
             payments[id] = entry
         }
@@ -47,7 +46,18 @@ package struct KnownPayments: Sendable {
     package func isPaid(_ id: String) -> Bool { payments[id].map { $0.state == .mined && !$0.isOpen } ?? false }
 
     /// Whether people were ever asked to approve it.
-    package func wasInInbox(_ id: String) -> Bool { payments[id]?.wasInInbox == true }
+    package func wasInInbox(_ id: String) -> Bool { payments[id].map { $0.review.exposure != .unseen } ?? false }
+
+    /// Whether its payment has the stop.
+    package func has(_ stop: StoredStop, for id: String) -> Bool { payments[id]?.review.has(stop) == true }
+
+    /// Whether its payment has a rejection with this note.
+    package func hasRejection(ofNote note: String?, for id: String) -> Bool {
+        payments[id]?.review.rejections.contains { $0.note ?? "" == note ?? "" } == true
+    }
+
+    /// Whether its payment has a signed transaction.
+    package func isSigned(_ id: String) -> Bool { payments[id]?.attempts.contains { $0.transaction != nil } == true }
 
     /// Whether a signature was ever requested for it.
     package func hasAttempt(for id: String) -> Bool { payments[id]?.attempts.isEmpty == false }

@@ -12,14 +12,14 @@ extension Records {
         "state", "is_open", "review", "note", "recipient", "name", "amount", "caller", "transfer", "max_fee", "phase",
         "continues", "is_stuck", "problem", "reason", "explanation", "request", "since_ms", "repeat_mark",
         "was_dropped",
-        "to_wallet", "coin", "list", "needs_screening", "refusal_cause", "problem_cause",
+        "to_wallet", "coin", "list", "needs_screening", "refusal_cause", "problem_cause", "effect",
     ]
     private static let attemptColumns = [
         "slot", "unsigned", "is_cancellation", "hash", "is_sent", "raw", "rank", "status", "mined_hash", "block",
         "block_hash", "result", "requested_ms", "details",
     ]
     private static let addPayment = insertion(
-        into: "payments", ["number", "id", "account", "key", "effect", "created_ms"] + paymentColumns)
+        into: "payments", ["number", "id", "account", "key", "created_ms"] + paymentColumns)
     private static let addAttempt = insertion(into: "attempts", ["payment", "position", "account"] + attemptColumns)
 
     private static func insertion(into table: String, _ names: [String]) -> String {
@@ -29,10 +29,7 @@ extension Records {
 
     /// A new payment.
     func add<Chain: StoredChain>(_ payment: Payment<Chain>, number: Int64, account: Int64) throws {
-        let fixed = [
-            number.column, payment.id.column, account.column, payment.key.column, payment.effect.column,
-            payment.created.column,
-        ]
+        let fixed = [number.column, payment.id.column, account.column, payment.key.column, payment.created.column]
         try database.queue(Statement(Self.addPayment, columns: fixed + payment.columns, onDuplicate: .idTaken))
         try saveAttempts(of: payment, over: [], number: number, account: account)
     }
@@ -113,7 +110,7 @@ extension Payment where Chain: StoredChain {
             phase.continues.column, sending.isStuck.column, sending.problem.column, (refusal?.reason).column,
             (refusal?.explanation).column, (refusal?.request).column, since.column, repeatMark.column,
             wasDropped.column, PaymentWallets(summary).column, summary.coin.column, summary.list.column,
-            needsScreening.column, (refusal?.nodeCause).column, sending.nodeCause.column,
+            needsScreening.column, (refusal?.nodeCause).column, sending.nodeCause.column, effect.column,
         ]
     }
 }

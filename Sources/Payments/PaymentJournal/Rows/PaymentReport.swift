@@ -18,8 +18,6 @@ package struct PaymentReport: Sendable {
     package let account: AccountRow
     /// The newest block that is known.
     package var head: Int64
-    /// About the recipient; only in the response of `POST payments`.
-    package var warning: String?
     private let continues: Bool
 
     /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
@@ -61,6 +59,17 @@ package struct PaymentReport: Sendable {
         return payment.id.flatMap { SweepID($0) } != nil
     }
 
+    /// Whether it only waits for the audit log, to be reported as cancelled or rejected.
+    private var isAboutToEnd: Bool {
+        if case .waiting = payment.phase { return false }
+        return payment.awaitsLog && payment.state.name == .waiting
+    }
+
+    private var explanation: String? {
+        let sentences = [payment.state.explanation, payment.review.wordsOnLog].compactMap(\.self)
+        return sentences.isEmpty ? nil : sentences.joined(separator: " ")
+    }
+
     /// As clients get it.
     package var reported: ReportedPayment {
         let (state, receipt, summary) = (payment.state, receipt, payment.summary)
@@ -86,10 +95,10 @@ package struct PaymentReport: Sendable {
             report.transaction = (receipt?.transaction ?? signed?.id).map(account.chain.text(of:))
             report.confirmations = receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0
             report.isCancelling = isOpen && payment.isCancelRequested
-            report.goesOn = continues
+            report.goesOn = continues || isAboutToEnd
             report.inboxRequest = refusal?.request
             report.reason = mayBePaid ? SignerError.Cause.outcomeUnknown.rawValue : refusal?.reason
-            report.explanation = state.explanation
+            report.explanation = explanation
             report.nodeCauses = state.nodeCauses
             report.created = payment.created.rfc3339
             report.quantity = summary.money?.quantity
@@ -102,7 +111,9 @@ package struct PaymentReport: Sendable {
             report.requiresApprovals = payment.review.isHeldBySender
             report.isWithdrawing = payment.review.withdrawingSince != nil
             report.isOwn = isOwn
-            report.warning = warning
+            report.awaitsLog = payment.awaitsLog
+            report.isRemoved = payment.isLostRow
+            report.warning = payment.review.doubt
         }
     }
 }

@@ -152,7 +152,8 @@ extension RecoveredPayment {
         let requested = known.filter { $0.expires && $0.id == nil }.compactMap(\.transaction)
         if requested.contains(where: { isID(signature.transaction, $0) }) { return true }
         isOld = isOld && signature.isOld
-        let own = earlier?.effect ?? effect
+        // The journal may know only the digest of a correction, whose terms are then those of the signature.
+        let own = earlier?.review.isCorrected(to: effect) == true ? effect : earlier?.effect ?? effect
         guard own.isEmpty || signature.effect ?? own == own else {
             isDisputed = earlier?.isOpen == true
             guard earlier != nil, earlier?.firstTransaction == nil, !known.contains(where: { $0.status == .abandoned })

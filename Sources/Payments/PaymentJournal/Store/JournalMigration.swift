@@ -93,8 +93,10 @@ enum JournalMigration {
                 if (3...6).contains(version) { try database.execute(script: JournalSchema.listsAndScreening) }
                 if version <= 7 { try database.execute(script: JournalSchema.logPositions) }
                 if (3...8).contains(version) { try database.execute(script: JournalSchema.nodeCauses) }
-                try database.execute(script: JournalSchema.lists)
+                if version <= 9 { try database.execute(script: JournalSchema.lists) }
+                try database.execute(script: JournalSchema.heldLists)
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
+                try Records(database: database).addStopsOfEarlierRelease()
                 try database.execute(script: JournalSchema.stamp)
             }
         } catch {

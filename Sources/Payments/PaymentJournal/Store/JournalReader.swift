@@ -124,7 +124,11 @@ package struct JournalReader: Sendable {
         let target = try SQLiteDatabase(emptyFile)
         try JournalSchema.create(in: target)
         let copy = JournalCopy(source: Records(database: source), target: Records(database: target))
-        _ = try target.transaction(writes: true) { try source.transaction(writes: false, copy.run) }
+        let isEarlier = try !source.run("SELECT 1 FROM journal WHERE version <= 10").isEmpty
+        try target.transaction(writes: true) {
+            _ = try source.transaction(writes: false, copy.run)
+            if isEarlier { try copy.target.addStopsOfEarlierRelease() }
+        }
     }
 
     // MARK: A move

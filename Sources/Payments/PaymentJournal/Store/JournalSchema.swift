@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 10
+    static let version: Int64 = 11
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -75,6 +75,9 @@ enum JournalSchema {
         CREATE INDEX payments_of_list ON payments (list, number) WHERE list IS NOT NULL;
         """
 
+    /// What version 11 adds, in both stores. A payment's review also gains its stops.
+    static let heldLists = "ALTER TABLE lists ADD COLUMN is_held boolean;"
+
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
@@ -82,7 +85,8 @@ enum JournalSchema {
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
         let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + lists
-        try database.execute(script: "BEGIN; \(all) \(stamp) PRAGMA application_id = \(application); COMMIT;")
+        try database.execute(
+            script: "BEGIN; \(all) \(heldLists) \(stamp) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

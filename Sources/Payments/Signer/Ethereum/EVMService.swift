@@ -67,7 +67,9 @@ final class EVMService: ChainService {
             if let fitting = request.fitting, var sample = request.pricing {
                 sample = sample.with(quote.reading.market.prices(forType: sample.type))
                 sample.gas = quote.gasEstimate?.limit(for: sample) ?? sample.gas
-                quote.feeLimitOfRule = try await feeLimit(for: sample, from: payer, fitting)
+                let limits = try await feeLimits(for: sample, from: payer, fitting)
+                quote.feeLimitOfRule = limits.ofRule
+                quote.feeLimitOfApprovals = limits.ofApprovals
             }
             return quote
         } catch let error as SignerError where error.lacksFunds {

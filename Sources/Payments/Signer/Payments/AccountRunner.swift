@@ -212,6 +212,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
             caller: context.caller, transactionsExpire: Family.transactionsExpire)
         settings.isDepositAddress = payer.isDeposit
         if payer.role == .formerDeposit { settings.continuesAllPayments = false }
+        settings.judgesRecipients = true
         state.engine = Engine(
             settings, family: try service.family(of: payer, on: chain, stored: stored.family, at: now),
             account: stored, book: book, at: now)

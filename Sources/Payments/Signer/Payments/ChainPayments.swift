@@ -29,7 +29,13 @@ protocol PayingChain: Sendable {
 
     /// Throws what a new id would be refused with.
     func check(_ payer: Payer) async throws
-    func cancel(_ name: String, of payer: Payer) async throws
+    func cancel(_ name: String, of payer: Payer, on chain: ChainName) async throws
+    /// Returns after one try to log the stops.
+    func stop(_ names: [String], as wish: StopWish, of payer: Payer, on chain: ChainName) async throws
+    /// Closes only these terms. It throws unless the audit log has them, but the journal may have them even then.
+    func cancel(unreceived rows: [(id: PaymentID, effect: [UInt8])], of payer: Payer) async throws
+    /// Applies to the payer's payments what the journal has imported about these IDs.
+    func takeDecisions(on ids: [PaymentID], for payer: Payer, in term: Term) async throws
     /// Lets a command's signer continue these payments.
     func give(_ ids: Set<String>, to payer: Payer)
     /// - Returns: the discrepancy that has ended.
@@ -120,7 +126,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
                 records, account, _ in
                 var order = order
                 try records.prefetch([lookup])
-                order.review = try records.completing(order.review, of: id, inList: order.summary.list, caller: caller)
+                order.review = try records.completing(
+                    order.review, of: id, inList: order.summary.list, caller: caller, payer: AccountName(account).payer)
                 if try records.hasPayment(withID: id, outside: account.number) { throw try records.conflict(with: id) }
                 guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
                     try records.requireUnsigned(id)
@@ -147,7 +154,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         let chain = try await context.nodes.name()
         if let conflict = report.conflict(withEffect: order.effect, from: payer, on: chain) { throw conflict }
         if let first = report.payment.firstTransaction { return .transaction(first) }
-        let isAsOrdered = !order.review.requiresApprovals || report.payment.review.requiresApprovals
+        let isAsOrdered = !order.review.holds || report.payment.review.requiresApprovals
         guard order.continues, report.isSettled || report.payment.continues(as: caller) && isAsOrdered else {
             throw error
         }
@@ -155,16 +162,21 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     }
 
     /// Claims the account, and sends its engine a request.
+    ///
+    /// - Parameter known: its chain, if the journal has told that.
     func ask(
-        _ payer: Payer, for client: SignerRequest.Client? = nil, _ make: @escaping AccountRunner<Service>.RequestMaker
+        _ payer: Payer, on known: ChainName? = nil, for client: SignerRequest.Client? = nil,
+        _ make: @escaping AccountRunner<Service>.RequestMaker
     ) async throws(SignerError) -> Reply {
-        let (runner, chain) = try await claim(payer)
+        let (runner, chain) = try await claim(payer, on: known)
         return try await runner.ask(on: chain, for: client, make).reply
     }
 
-    private func claim(_ payer: Payer) async throws(SignerError) -> (AccountRunner<Service>, ChainName) {
+    private func claim(
+        _ payer: Payer, on known: ChainName? = nil
+    ) async throws(SignerError) -> (AccountRunner<Service>, ChainName) {
         // No node need respond yet. Each quote and survey checks that its node is on this chain.
-        let chain = try await context.nodes.name()
+        let chain = if let known { known } else { try await context.nodes.name() }
         guard let runner = runner(of: payer.address) else {
             throw SignerError(.unknownAccount, "The signer has no such address.")
         }
@@ -193,8 +205,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         _ = try await ask(payer) { _, _, _ in .check }
     }
 
-    func cancel(_ name: String, of payer: Payer) async throws {
-        _ = try await ask(payer) { records, _, _ in
+    func cancel(_ name: String, of payer: Payer, on chain: ChainName) async throws {
+        _ = try await ask(payer, on: chain) { records, _, _ in
             .cancel((try records.entry(knownAs: name) as JournalEntry<Family>).payment)
         }
     }
@@ -254,6 +266,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
             return signature
         }
         let conflicts = Conflicts()
+        defer { context.doubts.recent.recordImport() }
         _ = try await ask(payer) { [service] records, row, ledger in
             _ = try service.context.journal.requireTerm(term)
             let plan = try records.plan(recovering: signatures, into: row.number, finalCount: ledger.finalCount) {

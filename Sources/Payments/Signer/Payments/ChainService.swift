@@ -24,6 +24,7 @@ struct ChainContext: Sendable {
     let journal: Journal
     let readings: LogReadings
     let rules: VerifiedRules
+    let doubts: RecipientDoubts
     let monitor: PaymentMonitor
     let options: SendingOptions
     /// The name under which the signer calls the enclave; empty without a caller.
@@ -167,17 +168,11 @@ extension ChainService {
             let verdict = await context.options.screening?.verdict(
                 on: order, from: payer, on: chain, at: context.clock.now)
             return .screened(job: job, verdict ?? .later(failure: nil))
-        case .dryRun(let order):
-            let run = await result {
-                let claim = order.claim(of: payer, on: chain)
-                return try await context.inTurn(of: payer, under: claim) {
-                    let run = try await request(order) {
-                        try await context.client.dryRun($0, by: payer, labels: $1, claim: claim)
-                    }
-                    return (run, run.position)
-                }
-            }
-            return .dryRunEnded(run)
+        case .judgeRecipient(let question):
+            return .recipientJudged(await result { try await context.doubts.doubt(about: question, on: chain) })
+        case .dryRun(let order): return .dryRunEnded(await result { try await dryRun(order, by: payer, on: chain) })
+        case .logStops(let stops, let positions):
+            return .stopsLogged(await result { try await context.log(stops, of: payer, on: chain, at: positions) })
         case .sign(let order):
             do { return try await sign(order, by: payer, on: chain) } catch {
                 return .signed(.failure(SignerError(error)))
@@ -224,6 +219,16 @@ extension ChainService {
                 "insufficient funds: \(payer.address) has \(asset.text(balance).withThousands), which is "
                     + "\(asset.text(units.reduced(by: balance)).withThousands) less than this payment needs.",
                 hint: "fund that address, then send the payment again with the same ID")
+        }
+    }
+
+    private func dryRun(_ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName) async throws -> DryRun {
+        let claim = order.claim(of: payer, on: chain)
+        return try await context.inTurn(of: payer, under: claim) {
+            let run = try await request(order) {
+                try await context.client.dryRun($0, by: payer, labels: $1, claim: claim)
+            }
+            return (run, run.position)
         }
     }
 

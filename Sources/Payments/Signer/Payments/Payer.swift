@@ -132,6 +132,7 @@ extension WalletClient {
             status: ApprovalStatus(cause: cause?.brief, progress: answer[WalletCalls.answer.progress]),
             passingCondition: cause?.passingCondition ?? unmet,
             listRejection: answer[ListRejection.field].map(ListRejection.init))
+        run.isStopped = try answer[StopCall.stopped] != nil
         run.position = try answer[WalletCalls.answer.position]
         return run
     }

@@ -70,22 +70,6 @@ struct Payments: Sendable {
         return report
     }
 
-    /// `POST payments/ID/cancel`.
-    func cancel(_ name: String) async throws -> PaymentReport {
-        let found = try await report(on: name)
-        let account = found.account
-        guard let chain = try await chain(named: account.chain) else {
-            throw SignerError(
-                .unknownPayment, "That payment is on \(account.chain), but this signer has no node for that chain.",
-                hint: "use the signer that serves that chain")
-        }
-        let payer = try await chain.context.payer(of: found)
-        try await chain.hold(payer)
-        defer { chain.release(payer) }
-        try await chain.cancel(name, of: payer)
-        return try await report(on: name)
-    }
-
     // MARK: In the background
 
     /// Runs the engines until its task is cancelled.

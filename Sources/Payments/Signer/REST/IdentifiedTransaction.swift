@@ -118,7 +118,7 @@ extension Network {
 }
 
 extension SignerError {
-    fileprivate static let idOfPayment = SignerError(
+    static let idOfPayment = SignerError(
         .idConflict,
         """
         This payment_id belongs to a payment in the signer's journal or in the audit log. A second transaction could \

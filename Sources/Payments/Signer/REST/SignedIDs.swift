@@ -133,6 +133,9 @@ extension Records {
     ) throws -> IdentifiedTransaction.Admission {
         let claims = try signedRows(of: transaction.id).filter { !$0.isTransactionRow }
         let earlier = try report(withID: transaction.id, caller: nil)
+        // Only a payment has stops, and this call can't ask approvers on its behalf.
+        let logged = try account.flatMap { try recoveredReview(of: transaction.id, caller: "", payer: $0.payer) }
+        guard logged?.stops.isEmpty ?? true else { throw SignerError.idOfPayment }
         return try transaction.admission(
             after: claims, earlier?.payment, isOfSameAccount: earlier.map { AccountName($0.account) } == account)
     }

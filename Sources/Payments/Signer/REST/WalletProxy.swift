@@ -34,6 +34,7 @@ struct WalletProxy: Sendable {
         let body = WrittenJSON.object(completed.members).bytes
         let exchange: WalletClient.Exchange
         switch call {
+        case .stop: throw RequestError(.notPermitted, message: "Only the signer itself records its payments' stops.")
         case .create, .export:
             exchange = try await client.granted(call, body)
             try await client.check(exchange[keys.wallet], of: exchange)

@@ -32,6 +32,8 @@ struct ImportPlan {
         case tellEngines(LogReport)
         case reportOtherJournal
         case addRequests([RecoveredRequest])
+        /// Through the account's engine, so that they reach its waiting payments and the calls that are under way.
+        case applyDecisions(ids: [PaymentID], to: AccountName)
         /// Through the account's engine. Signatures up to that time are looked up only when someone asks.
         case addSignatures(pages: [[RecoveredSignature]], to: AccountName, oldUntil: Moment?)
     }
@@ -44,11 +46,14 @@ struct ImportPlan {
     let outcome: ImportOutcome
 
     /// - Parameter checksAll: whether old signatures are looked up too.
-    init(for extract: LogExtract, showing finding: ImportFinding, accounts: [AccountName], checksAll: Bool) {
+    init(
+        for extract: LogExtract, showing finding: ImportFinding, accounts: [AccountName], caller: String,
+        checksAll: Bool
+    ) {
         outcome = ImportOutcome(hasFoundLoss: finding == .loss)
         // The mark comes first, because nothing shows the loss once its entries are imported.
         steps = Self.steps(for: finding)
-        steps += extract.requests.pages(of: RecoveryStep.pageSize).map(Step.addRequests)
+        steps += Self.steps(for: extract.corrections, accounts, caller: caller)
         let byAccount = Dictionary(grouping: extract.signatures) { [$0.chainID, $0.from] }
         for account in accounts {
             guard let own = byAccount[[account.chain.id, account.address.description]] else { continue }
@@ -58,6 +63,21 @@ struct ImportPlan {
                     pages: LogExtract(signatures: own).signaturePages(of: RecoveryStep.pageSize), to: account,
                     oldUntil: oldTimes.last.map { Moment(milliseconds: $0) }))
         }
+        steps += Self.steps(for: extract.otherDecisions, accounts, caller: caller)
+    }
+
+    private static func steps(for requests: [RecoveredRequest], _ accounts: [AccountName], caller: String) -> [Step] {
+        var steps = requests.pages(of: RecoveryStep.pageSize).map(Step.addRequests)
+        for account in accounts {
+            let payer = account.payer
+            let own = requests.filter {
+                $0.payer == payer || $0.caller == caller || $0.payer == nil && $0.caller == nil
+            }
+            steps += Set(own.map(\.id)).sorted().pages(of: RecoveryStep.pageSize).map { page in
+                Step.applyDecisions(ids: page.map { PaymentID($0) }, to: account)
+            }
+        }
+        return steps
     }
 
     private static func steps(for finding: ImportFinding) -> [Step] {
@@ -77,7 +97,7 @@ struct ImportPlan {
 
 extension Records {
     /// Leaves out what the journal has. A signature of the `sign` call only explains its nonce.
-    func unknown(in page: LogExtract, at now: Moment) throws -> LogExtract {
+    func unknown(in page: LogExtract) throws -> LogExtract {
         let known = try KnownPayments(of: page, in: self)
         var rest = LogExtract()
         for var signature in page.signatures where !known.matches(signature) {
@@ -90,9 +110,17 @@ extension Records {
             rest.signatures.append(signature)
         }
         // Those of every caller, because a signer with another one continues from the same bookmark.
-        let waits = page.waits(at: now).filter { !known.wasInInbox($0.id) && !known.isPaid($0.id) }
-        rest.requests = page.rejections + waits
+        rest.requests = try page.requests.filter { try !has($0, among: known) }
         return rest
+    }
+
+    /// A request counts at any age, because only people release a payment that has asked them.
+    private func has(_ request: RecoveredRequest, among known: KnownPayments) throws -> Bool {
+        let id = request.id
+        if known.isPaid(id) { return true }
+        if request.kind == RecoveredRequest.signatureKind { return try known.isSigned(id) || hasSigned(PaymentID(id)) }
+        if let stop = try StoredStop(request) { return known.has(stop, for: id) }
+        return request.rejectedBy == nil ? known.wasInInbox(id) : known.hasRejection(ofNote: request.note, for: id)
     }
 
     /// Otherwise it becomes a payment, and the `sign` call refuses that ID from then on.
@@ -115,7 +143,9 @@ extension Records {
     }
 
     func add(_ requests: [ImportedRequest]) throws {
-        for each in requests { try addRecovered(each.review, of: each.id, caller: each.caller) }
+        for each in requests {
+            for (subject, review) in each.reviews { try addRecovered(review, of: each.id, under: subject) }
+        }
     }
 
     /// The log and the journal give these IDs to different payments, so they are never signed again.

@@ -23,6 +23,14 @@ enum LogAcceptance: Equatable, Sendable {
         case .everything: true
         }
     }
+
+    fileprivate func includes(_ gap: LogGap) -> Bool {
+        switch self {
+        case .nothing: false
+        case .named(let ids): ids.contains(gap.id)
+        case .everything: true
+        }
+    }
 }
 
 /// One address in a reading of the audit log, from what the journal shows at its start to its ``LogVerdict``. It does
@@ -95,7 +103,7 @@ struct LogComparison: Sendable {
 
         let obstacle = report.obstacle(isRestored: isRestored)
         let isSettled = obstacle == nil
-        let next = isSettled ? bookmark(after: found, isAccepted: report.isAccepted) : bookmark
+        let next = isSettled ? bookmark(after: found, accepting: report.isAccepted ? acceptance : .nothing) : bookmark
         let isSkipped = outcome.skipped.contains(account)
         // Only the process that has imported an address's entries can end its doubt.
         let isCaughtUp = isSettled && !isSkipped
@@ -119,13 +127,13 @@ struct LogComparison: Sendable {
         return archived == bookmark.acceptedArchive ? nil : archived
     }
 
-    private func bookmark(after reading: LogReading, isAccepted: Bool) -> Bookmark {
+    private func bookmark(after reading: LogReading, accepting acceptance: LogAcceptance) -> Bookmark {
         var next = bookmark
         next.unmatched = LogExtract()
         next.acceptedArchive = nil
         next.signatureCount += signatureCount
         next.advance(over: reading)
-        next.gaps = isAccepted ? [] : bookmark.gaps + reading.gaps
+        next.gaps = (bookmark.gaps + reading.gaps).filter { !acceptance.includes($0) }
         return next
     }
 

@@ -4,11 +4,10 @@
 import Contract
 import PaymentEngine
 import PaymentJournal
-import Protocol
 import SignerAPI
 import TextFormats
 
-/// Signatures, requests for approval and rejections, in the form that `POST payments/recover` accepts.
+/// Signatures, requests for approval, rejections and stops, in the form that `POST payments/recover` accepts.
 struct LogExtract: Equatable, Sendable {
     var signatures: [RecoveredSignature] = []
     var requests: [RecoveredRequest] = []
@@ -22,13 +21,11 @@ struct LogExtract: Equatable, Sendable {
         requests += other.requests
     }
 
-    var rejections: [RecoveredRequest] { requests.filter { $0.rejectedBy != nil } }
+    /// These come before the signatures, whose terms they explain.
+    var corrections: [RecoveredRequest] { requests.filter(\.isCorrection) }
 
-    /// The requests that people can still reject.
-    func waits(at now: Moment) -> [RecoveredRequest] {
-        let oldest = now.milliseconds - Limits.approvalMilliseconds
-        return requests.filter { $0.rejectedBy == nil && $0.time ?? .max > oldest }
-    }
+    /// These come after the signatures, so that no payment is reported as unpaid before the journal has those.
+    var otherDecisions: [RecoveredRequest] { requests.filter { !$0.isCorrection } }
 
     /// In the order of the nonces. No page ends between two signatures for one nonce.
     func signaturePages(of size: Int) -> [[RecoveredSignature]] {
@@ -44,4 +41,11 @@ struct LogExtract: Equatable, Sendable {
         }
         return pages
     }
+}
+
+extension RecoveredRequest {
+    /// The kind of a signature that the caller has got for another address.
+    static let signatureKind = "signature"
+
+    fileprivate var isCorrection: Bool { kind == PaymentStop.Kind.correct.rawValue }
 }

@@ -135,7 +135,8 @@ struct LogFollower {
             let position = first.bookmark.position
             var group = rest.filter { $0.bookmark.position == position }
             rest.removeAll { $0.bookmark.position == position }
-            let reading = try await log?.read(after: position, of: group.map(\.account)) { page in
+            let caller = payments.caller.isEmpty ? nil : payments.caller
+            let reading = try await log?.read(after: position, of: group.map(\.account), caller: caller) { page in
                 unknown.append(try await importer.unknown(in: page))
                 for place in group.indices { group[place].count(page) }
             }

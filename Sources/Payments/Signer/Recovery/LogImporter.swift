@@ -20,7 +20,7 @@ struct LogImporter: Sendable {
     func unknown(in page: LogExtract) async throws -> LogExtract {
         guard page.count > 0 else { return page }
         await payments.readings.signingMarks.awaitCalls(withIDs: page.ids.map { PaymentID($0) })
-        return try await payments.journal.read { try $0.unknown(in: page, at: now) }
+        return try await payments.journal.read { try $0.unknown(in: page) }
     }
 
     /// - Parameter checksAll: whether old signatures are looked up too.
@@ -29,7 +29,9 @@ struct LogImporter: Sendable {
         payments.journal.unusedIDs.remove(extract.ids.map { PaymentID($0) })
         let finding = try await finding(in: extract)
         let accounts = payments.knownAccounts
-        let plan = ImportPlan(for: extract, showing: finding, accounts: accounts.map(\.name), checksAll: checksAll)
+        let plan = ImportPlan(
+            for: extract, showing: finding, accounts: accounts.map(\.name), caller: payments.caller,
+            checksAll: checksAll)
         var outcome = plan.outcome
         for step in plan.steps {
             switch step {
@@ -41,17 +43,29 @@ struct LogImporter: Sendable {
             case .addRequests(let page):
                 let requests = try page.map(ImportedRequest.init)
                 try await payments.journal.write(in: term) { try $0.add(requests) }
+            case .applyDecisions(let ids, let name):
+                try await withAccount(name, among: accounts, &outcome) {
+                    try await $0.chain.takeDecisions(on: ids, for: $0.payer, in: term)
+                }
             case .addSignatures(let pages, let name, let lastOld):
-                do {
-                    for account in accounts where account.name == name {
-                        for page in pages { try await add(page, to: account, oldUntil: lastOld) }
-                    }
-                } catch let error as SignerError where error.isOf(.addressInUse) {
-                    outcome.skipped.insert(name)
+                try await withAccount(name, among: accounts, &outcome) { account in
+                    for page in pages { try await add(page, to: account, oldUntil: lastOld) }
                 }
             }
         }
         return outcome
+    }
+
+    /// Skips an account that another process sends for.
+    private func withAccount(
+        _ name: AccountName, among accounts: [KnownAccount], _ outcome: inout ImportOutcome,
+        _ work: (KnownAccount) async throws -> Void
+    ) async throws {
+        do {
+            for account in accounts where account.name == name { try await work(account) }
+        } catch let error as SignerError where error.isOf(.addressInUse) {
+            outcome.skipped.insert(name)
+        }
     }
 
     /// - Parameter news: what an address's engine must hear, if anything, by its row in the journal.

@@ -3,6 +3,7 @@
 
 import ChainNaming
 import Intent
+import Networks
 import PaymentEngine
 import PaymentJournal
 import SignerAPI
@@ -105,6 +106,15 @@ struct AccountName: Hashable, Sendable {
 
 extension AccountName {
     init(_ row: AccountRow) { self.init(chain: row.chain, address: row.sender) }
+
+    /// As the audit log names it, which has a chain's ID only for EVM chains. The journal stores decisions under it.
+    var payer: String {
+        Self.payer(network: chain.network.name, chainID: chain.evmID?.description, address: address.description)
+    }
+
+    static func payer(network: String, chainID: String?, address: String) -> String {
+        [network, chainID, address].compactMap(\.self).joined(separator: " ")
+    }
 }
 
 extension LogReports {

@@ -35,22 +35,26 @@ struct LoggedPayments: Sendable {
     }
 
     let accounts: [Account]
+    private let caller: String?
     /// The times of its oldest and its newest entry, in milliseconds since 1970.
     private(set) var period: ClosedRange<Int64>?
     private var extract = LogExtract()
     private var reader = SignatureReader()
 
-    init(accounts: [Account]) {
+    init(accounts: [Account], caller: String? = nil) {
         self.accounts = accounts
+        self.caller = caller
     }
 
     /// Removes what it has collected so far.
     mutating func take() -> LogExtract { exchange(&extract, with: LogExtract()) }
 
-    /// Whether it is about a transaction of one of the accounts.
-    private func concerns(_ entry: AuditEntry) -> Bool {
-        LoggedEntry(entry).payer.map { payer in accounts.contains { $0.matches(payer) } } ?? false
+    /// An ID is the same payment if its caller or its paying address is the same.
+    private func concerns(_ entry: LoggedEntry) -> Bool {
+        isOfCaller(entry) || entry.payer.map { payer in accounts.contains { $0.matches(payer) } } == true
     }
+
+    private func isOfCaller(_ entry: LoggedEntry) -> Bool { caller != nil && entry.caller == caller }
 
     /// The places among ``accounts`` of those whose payments a checkpoint with this entry may omit. It keeps only the
     /// first entry that names an address, also as the recipient.
@@ -63,16 +67,35 @@ struct LoggedPayments: Sendable {
     mutating func add(_ entry: AuditEntry) {
         let event = entry.event
         period = min(period?.lowerBound ?? .max, event.time)...max(period?.upperBound ?? .min, event.time)
-        // A rejection names no address.
-        if event.kind == .rejection || event.kind == .wait && concerns(entry) { addRequest(event) }
-        if let signature = reader.add(LoggedEntry(entry)) { add(signature) }
+        let logged = LoggedEntry(entry)
+        // The rejections of earlier releases name no address.
+        if event.kind == .rejection || event.kind == .wait && concerns(logged) { addRequest(event, logged) }
+        if event.kind == .stop, concerns(logged) {
+            for stop in logged.stops {
+                var request = RecoveredRequest(stop.paymentID, in: logged)
+                request.kind = stop.kind.rawValue
+                request.terms = Hex.encode(stop.terms)
+                extract.requests.append(request)
+            }
+        }
+        if let signature = reader.add(logged) { add(signature) }
+    }
+
+    /// A sweep's ID names its deposit address, so no other address can have it.
+    private mutating func addSignature(ofOtherAddress entry: LoggedEntry) {
+        guard isOfCaller(entry), let id = entry.paymentID, SweepID(id) == nil else { return }
+        var request = RecoveredRequest(id, in: entry)
+        request.kind = RecoveredRequest.signatureKind
+        extract.requests.append(request)
     }
 
     /// Keeps repeats and replacements too, because the chain can execute any attempt.
     private mutating func add(_ signature: SignedOperation) {
         let entry = signature.entry
         guard let payer = entry.payer, let hash = entry.transactionID else { return }
-        guard let account = accounts.first(where: { $0.matches(payer) }) else { return }
+        guard let account = accounts.first(where: { $0.matches(payer) }) else {
+            return addSignature(ofOtherAddress: entry)
+        }
         let nonce = account.network == .ethereum ? entry.nonce : nil
         // Without a nonce, a transaction matters only for its id.
         guard account.network == .ethereum ? nonce != nil : entry.paymentID != nil else { return }
@@ -99,21 +122,18 @@ struct LoggedPayments: Sendable {
             })
     }
 
-    private mutating func addRequest(_ event: AuditEvent) {
+    private mutating func addRequest(_ event: AuditEvent, _ entry: LoggedEntry) {
         let facts = event.facts
         guard let id = facts.paymentID else { return }
         // A high fee or a missing grant is no hold.
         let cause = facts.because.flatMap { try? WaitingCause(JSONNode(parsing: $0.compact()).object()) }
         guard event.kind == .rejection || cause?.isPassing != true else { return }
-        extract.requests.append(
-            RecoveredRequest {
-                $0.id = id
-                $0.caller = event.decision.caller
-                $0.note = facts.note
-                $0.rejectedBy = facts.rejectedBy
-                $0.rejectionReason = facts.rejectionReason
-                $0.time = event.time
-            })
+        var request = RecoveredRequest(id, in: entry)
+        request.caller = event.decision.caller
+        request.note = facts.note
+        request.rejectedBy = facts.rejectedBy
+        request.rejectionReason = facts.rejectionReason
+        extract.requests.append(request)
     }
 
     /// nil unless the transaction only pays the coin, or only calls a token's `transfer`.
@@ -124,5 +144,17 @@ struct LoggedPayments: Sendable {
         let call = actions[0]
         let isTransfer = call.tokenMethod == .transfer && call.units == nil
         return actions.count == 2 && isTransfer && call.recipient == last.asset ? last : nil
+    }
+}
+
+extension RecoveredRequest {
+    fileprivate init(_ id: String, in entry: LoggedEntry) {
+        self.init()
+        self.id = id
+        caller = entry.caller
+        time = entry.time
+        guard let account = entry.payer, let address = account.address else { return }
+        let chainID = account.chain == Network.ethereum.name ? account.chainID : nil
+        payer = AccountName.payer(network: account.chain, chainID: chainID, address: address)
     }
 }

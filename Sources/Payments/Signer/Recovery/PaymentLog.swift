@@ -40,14 +40,17 @@ package struct PaymentLog: Sendable {
 
     /// Passes on the new entries about payments, page by page.
     ///
-    /// - Parameter position: from an earlier reading; nil for the whole log.
+    /// - Parameters:
+    ///   - position: from an earlier reading; nil for the whole log.
+    ///   - caller: the signer's, whose entries count for every address.
     func read(
-        after position: JSONValue?, of accounts: [AccountName], _ take: (LogExtract) async throws -> Void
+        after position: JSONValue?, of accounts: [AccountName], caller: String?,
+        _ take: (LogExtract) async throws -> Void
     ) async throws -> LogReading {
         var log = LoggedPayments(
             accounts: accounts.map {
                 LoggedPayments.Account(network: $0.chain.network, chainID: $0.chain.id, address: $0.address.description)
-            })
+            }, caller: caller)
         var reading = LogReading()
         // Whatever was signed before this moment is in a log that has the head.
         var head: Receipt?

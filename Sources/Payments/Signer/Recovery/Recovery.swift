@@ -66,22 +66,43 @@ extension RecoveredSignature {
     var slot: Slot? { nonce.flatMap { $0 < Amount(1 << 61) ? Slot($0.low) : nil } }
 }
 
-/// A request for approvals, or its rejection, as the journal stores it.
+/// A request for approvals, its rejection, a stop or a signature of another address, as the journal stores it.
 struct ImportedRequest: Sendable {
     let id: PaymentID
-    let caller: String
-    let review: Review
+    /// By the caller or the payer that each applies to.
+    private(set) var reviews: [(subject: String, review: Review)] = []
 
     init(_ logged: RecoveredRequest) throws {
         id = PaymentID(logged.id)
-        caller = logged.caller ?? ""
-        if let name = logged.rejectedBy {
+        // The log doesn't name the inbox request, so the signer can't follow it.
+        var (ofCaller, ofPayer): (Review, Review?) = (Review(exposure: .held), Review(exposure: .held))
+        if logged.kind == RecoveredRequest.signatureKind {
+            ofCaller = Review()
+            ofCaller.signedFrom = [logged.payer ?? "unknown"]
+            ofPayer = nil
+        } else if let stop = try StoredStop(logged) {
+            ofCaller = Review()
+            ofCaller.add(stop: stop)
+            ofPayer = ofCaller
+        } else if let name = logged.rejectedBy {
+            // For another caller, the payment returns to the approvers.
             let note = try logged.note.map { try JSONNode(text: $0, named: "note").note() }
-            review = Review(rejections: [Rejection(note: note, name: name, reason: logged.rejectionReason)])
-        } else {
-            // The log doesn't name the inbox request, so the signer can't follow it.
-            review = Review(exposure: .held)
+            ofCaller = Review(rejections: [Rejection(note: note, name: name, reason: logged.rejectionReason)])
         }
+        if logged.caller != nil || logged.payer == nil { reviews.append((logged.caller ?? "", ofCaller)) }
+        if let payer = logged.payer, let ofPayer { reviews.append((payer, ofPayer)) }
+    }
+}
+
+extension StoredStop {
+    /// nil unless the entry is a stop.
+    init?(_ logged: RecoveredRequest) throws {
+        guard let word = logged.kind, word != RecoveredRequest.signatureKind else { return nil }
+        guard let kind = PaymentStop.Kind(rawValue: word) else { throw RequestError(.outOfRange, "kind", "is unknown") }
+        guard let terms = logged.terms.flatMap({ Hex.decode($0) }), terms.count == PaymentStop.termsBytes else {
+            throw RequestError(.badEncoding, "terms", "must be \(PaymentStop.termsBytes) bytes in hex")
+        }
+        self.init(kind: kind, terms: terms, status: .logged)
     }
 }
 
@@ -118,6 +139,7 @@ struct Recovery: Sendable {
         let bookmark = try await payments.commonBookmark()
         return RecoveryProgress { progress in
             progress.accounts = payments.knownAccounts.map(\.name.reported)
+            progress.caller = payments.caller.isEmpty ? nil : payments.caller
             progress.isUpToDate = isUpToDate
             progress.conflicts = payments.readings.status.conflicts.sorted()
             progress.obstacles = obstacles.map(SignerRefusal.init)

@@ -50,10 +50,10 @@ package struct RecoveryRun: Sendable {
         let accounts = try start.accounts.map(AccountName.init)
         var known = Bookmark(start.bookmark).flatMap { fromBookmark && $0.gaps.isEmpty ? $0 : nil } ?? Bookmark()
         var extract = known.unmatched
-        let reading = try await log.read(after: known.position, of: accounts) { extract.append($0) }
-        for page in (extract.rejections + extract.waits(at: clock.now)).pages(of: RecoveryStep.pageSize) {
-            _ = try await call(RecoveryStep { $0.requests = page })
+        let reading = try await log.read(after: known.position, of: accounts, caller: start.caller) {
+            extract.append($0)
         }
+        try await send(extract.corrections)
         let outages = [reading.failure].compactMap(\.self) + reading.outages.map(\.sentence)
         let archived = reading.usedInArchive.isEmpty ? nil : reading.archived
         let gaps = reading.gaps.map(\.sentence) + [archived?.sentence].compactMap(\.self)
@@ -64,12 +64,19 @@ package struct RecoveryRun: Sendable {
             conflicts.formUnion(answer.conflicts)
             try await awaitOutcomes(after: answer, provesAbsence: provesAbsence)
         }
+        try await send(extract.otherDecisions)
         let count = known.signatureCount + Int64(extract.signatures.count - known.unmatched.signatures.count)
         known.advance(over: reading)
         return Outcome(
             addresses: start.accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
             obstacles: outages + gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
             period: known.period, term: start.term)
+    }
+
+    private func send(_ requests: [RecoveredRequest]) async throws {
+        for page in requests.pages(of: RecoveryStep.pageSize) {
+            _ = try await call(RecoveryStep { $0.requests = page })
+        }
     }
 
     /// Tells the signer whether the logs were complete.

@@ -48,7 +48,7 @@ extension SolanaService {
         throw RequestError(
             .outOfRange, field: "to",
             message: "This payment was accepted while the node was down, with the wrong token account for its "
-                + "recipient. Once it's rejected, send it again with a new ID.")
+                + "recipient. Once it's rejected, correct it under the same ID.")
     }
 }
 

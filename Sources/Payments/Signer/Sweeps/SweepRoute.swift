@@ -328,15 +328,3 @@ struct SweepRoute: Sendable {
         return SweepAdmission(forecast: RulesForecast(rules, holder: holder), symbol: asset.symbol)
     }
 }
-
-extension SignerClient {
-    /// nil if the journal doesn't have the ID.
-    fileprivate func find(_ identifier: String) async throws -> ReportedPayment? {
-        do {
-            return try await show(identifier)
-        } catch let refusal as SignerRefusal {
-            guard refusal.reason == SignerError.Cause.unknownPayment.rawValue else { throw refusal }
-            return nil
-        }
-    }
-}

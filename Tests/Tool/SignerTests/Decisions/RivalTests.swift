@@ -60,7 +60,7 @@ struct RivalTests {
         try await signer.order("invoice", of: 1)
         try await signer.cancel("invoice")
         try await letWin(signer.importRival("other"), at: signer)
-        #expect(try await signer.order("invoice", of: 1).state == .replaced)
+        #expect(try await signer.order("invoice", of: 1).state == .cancelled)
         #expect(try await signer.settle() == [77])
     }
 
@@ -73,7 +73,7 @@ struct RivalTests {
         await #expect(throws: SignerError.self) { try await signer.cancel("invoice") }
         try await signer.restart()
         try await signer.settle()
-        try await signer.wait(until: "invoice", is: .replaced)
+        try await signer.wait(until: "invoice", is: .cancelled)
     }
 
     @Test("neither is one whose cancellation by its nonce has failed")
@@ -85,7 +85,7 @@ struct RivalTests {
         await #expect(throws: SignerError.self) { try await signer.reply(to: call).get() }
         signer.node.faults.limits = 0
         try await letWin(signer.importRival("other"), at: signer)
-        #expect(try signer.payment("invoice").state == .replaced && signer.gateway.signed.count == 1)
+        #expect(try signer.payment("invoice").state == .cancelled && signer.gateway.signed.count == 1)
     }
 
     @Test("neither is one whose ID the audit log has with other terms")

@@ -23,6 +23,9 @@ final class ScriptedGateway<World: SimulatedWorld> {
     /// The response to the next request for a signature only.
     var nextRefusal: SignerError?
     var withdraws = true
+    /// The response to every stop.
+    var failureOfStops: SignerError?
+    private(set) var stops: [PaymentStop] = []
     /// The requests for a signature, without dry runs.
     private(set) var requests: [SignatureOrder<Family>] = []
     /// Also what it has kept.
@@ -75,6 +78,13 @@ final class ScriptedGateway<World: SimulatedWorld> {
         }
         signed.append(transaction)
         return lie.map { .signed(.failure($0)) } ?? response
+    }
+
+    func record(_ new: [PaymentStop]) -> Result<String?, SignerError> {
+        if let failureOfStops { return .failure(failureOfStops) }
+        stops += new
+        _ = withdraw(new.filter { $0.kind == .correct }.map(\.paymentID))
+        return .success(nil)
     }
 
     func hints(about requests: [String]) -> [String: InboxHint]? { honest.hints(about: requests) }

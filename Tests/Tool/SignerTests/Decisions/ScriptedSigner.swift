@@ -29,6 +29,9 @@ class ScriptedSigner<World: SimulatedWorld> {
     private(set) var now = Moment(milliseconds: 1_800_000_000_000)
     /// Each state that a payment has entered, by its ID.
     private(set) var states: [String: [StateName]] = [:]
+    /// What it finds about each recipient, if its settings make it ask.
+    var doubt = Result<String?, SignerError>.success(nil)
+    private(set) var questions: [RecipientQuestion] = []
     private let records: Records
     private var account: Int64 = 0
     private var writer = AccountWriter(account: 0)
@@ -137,6 +140,10 @@ class ScriptedSigner<World: SimulatedWorld> {
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.failure?.reason == "frozen")
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))
+        case .logStops(let stops, _): return .stopsLogged(gateway.record(stops))
+        case .judgeRecipient(let question):
+            questions.append(question)
+            return .recipientJudged(doubt)
         case .notify, .screen: return nil
         }
     }
@@ -219,10 +226,12 @@ class ScriptedSigner<World: SimulatedWorld> {
 
     /// `POST payments`.
     @discardableResult
-    func order(_ id: String, of amount: UInt64 = 1) async throws -> ReportedPayment {
+    func order(_ id: String, of amount: UInt64 = 1, corrects: Bool = false) async throws -> ReportedPayment {
         let (transfer, effect) = World.transfer(of: amount)
-        let order = Order<Family>(
-            id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(), continues: true)
+        var order = Order<Family>(
+            id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(amount: "\(amount) USD"),
+            continues: true)
+        order.review.corrects = corrects
         _ = try await reply(to: begin(order)).get()
         return try payment(id)
     }

@@ -100,7 +100,7 @@ struct SignedIDTests {
                 $0.transaction = Base58.usual.encode(id)
             }
         }
-        let unknown = try records.unknown(in: LogExtract(signatures: logged), at: Moment(milliseconds: 0))
+        let unknown = try records.unknown(in: LogExtract(signatures: logged))
         #expect(unknown.signatures == [logged[2]])
     }
 

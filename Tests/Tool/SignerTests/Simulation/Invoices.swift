@@ -27,6 +27,8 @@ final class Invoices<World: SimulatedWorld> {
     private(set) var settled: [String: StateName] = [:]
     /// The ids that have ended unpaid in a restored journal, which reports that as final only after its recovery.
     private(set) var withheld: Set<String> = []
+    /// False if a story changes amounts, and judges the chain by itself.
+    var checksAmounts = true
     private var amounts: [String: UInt64] = [:]
     /// How many ids may still be paid with each amount. Some invoices are equal but for their ids.
     private var allowances: [UInt64: Int] = [:]
@@ -68,7 +70,7 @@ final class Invoices<World: SimulatedWorld> {
 
     /// No id is mined twice, and none that was reported as unpaid for good is mined at all.
     func check(_ block: SimulatedChain.Block, of chain: SimulatedChain) throws {
-        for transaction in block.transactions where transaction.result == .paid {
+        for transaction in block.transactions where checksAmounts && transaction.result == .paid {
             try checkAllowance(transaction.amount, chain)
         }
     }
@@ -86,7 +88,7 @@ final class Invoices<World: SimulatedWorld> {
     func check(
         _ payment: Payment<Family>, on chain: SimulatedChain, mayForget: Bool, isRestored: Bool
     ) throws {
-        guard let id = payment.id, let amount = amounts[id] else { return }
+        guard checksAmounts, let id = payment.id, let amount = amounts[id] else { return }
         let state = payment.state
         if reported.updateValue(state.name, forKey: id) != state.name || payment.isFinal {
             let attempts = payment.attempts.map { "\($0.slot) \($0.id == nil ? "unsigned" : "signed")" }

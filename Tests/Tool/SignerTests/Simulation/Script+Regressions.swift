@@ -12,6 +12,7 @@ extension Script where World == SimulatedEVM {
     /// A backup shows an ID as cancelled, and the chain makes that final. But a later journal has paid the ID.
     func restoreBackupWithOutdatedCancellation() async throws {
         let (cancelled, rival) = (invoice(of: 1, continues: false), invoice(of: 2))
+        gateway.hidesStops = true
         gateway.isLocked = true
         try await pay(cancelled)
         gateway.isLocked = false

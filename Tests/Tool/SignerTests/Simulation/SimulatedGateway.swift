@@ -61,6 +61,12 @@ final class SimulatedGateway<World: SimulatedWorld> {
     /// The signatures that it has kept, and can send at any time.
     var kept: [ChainTransaction] = []
     private(set) var log: [LoggedSignature<Family>] = []
+    /// It enforces none of them, as after they have left its inbox.
+    private(set) var stops: [PaymentStop] = []
+    /// Whether no reading gets the stops, as with a release that logged none.
+    var hidesStops = false
+    /// The first signatures that a budget has given, although a stop or a rejection came before them.
+    private(set) var unapproved: Set<TransactionID> = []
     private var expensive: Set<TransactionID> = []
     private let chain: SimulatedChain
 
@@ -118,6 +124,26 @@ final class SimulatedGateway<World: SimulatedWorld> {
 
     func rejections(for order: SignatureOrder<Family>) -> Rejections {
         Rejections(among: requests(for: order), ofList: order.list.flatMap { people?.listRejections[$0] })
+    }
+
+    /// A stop is admitted like a signature, also during a freeze.
+    func record(_ new: [PaymentStop], at positions: [String]) -> Result<String?, SignerError> {
+        let claim = LogClaim(chain: World.name, address: "payer", positions: positions)
+        guard !checksPositions || floors.accepts(claim) else { return .failure(unread) }
+        guard !isLocked else { return .failure(Refusals.locked) }
+        stops += new
+        for stop in new where [.cancel, .correct, .reject].contains(stop.kind) { people?.withdraw(stop.paymentID) }
+        _ = floors.raise(for: "payer", under: claim)
+        return .success(floors.position)
+    }
+
+    private func noteApprovals(of transaction: TransactionID, for request: SignatureOrder<Family>) {
+        guard let id = request.id, !request.requiresApprovals else {
+            unapproved.remove(transaction)
+            return
+        }
+        let isHeld = stops.contains { $0.paymentID == id && [.hold, .correct].contains($0.kind) }
+        if isHeld || people?.barred.contains(id) == true, !hasSigned(id) { unapproved.insert(transaction) }
     }
 
     /// - Returns: nil if it has failed.
@@ -197,6 +223,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
         transaction.paymentID = request.id
         if Family.transactionsExpire { transaction.nonce = chain.signed[id]?.nonce ?? Int64(chain.signed.count) }
         chain.noteSignature(of: transaction)
+        noteApprovals(of: id, for: request)
         let order = isCancellation ? nil : request.id.flatMap { orders[$0] }
         log.append(
             LoggedSignature(

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import Contract
 import Intent
 import LogGaps
 import NodeCache
@@ -12,7 +13,7 @@ import TextFormats
 @testable import Signer
 @testable import SignerAPI
 
-// The gateway's audit log, as `PaymentLog` passes it on. A position counts the signatures and the requests before it.
+// The gateway's audit log, as `PaymentLog` passes it on. A position counts the entries of each kind before it.
 
 extension SimulatedGateway {
     func readLog(after position: JSONValue?, of account: AccountName) -> (page: LogExtract, reading: LogReading) {
@@ -30,10 +31,13 @@ extension SimulatedGateway {
         if new.overlaps(lostEntries) {
             reading.gaps = [.entries(run: "0", firstNumber: Int64(lostEntries.lowerBound))]
         }
-        reading.position = .fields(["signatures": .number(log.count), "requests": .number(requests.count)])
+        reading.position = .fields([
+            "signatures": .number(log.count), "requests": .number(requests.count), "stops": .number(stops.count),
+        ])
+        let stopped = hidesStops ? [] : stops.dropFirst(count("stops")).map { entry(for: $0, of: account) }
         let page = LogExtract(
             signatures: new.filter { !lostEntries.contains($0) }.map { entry(for: log[$0], of: account) },
-            requests: requests.dropFirst(count("requests")).compactMap(entry(for:)))
+            requests: requests.dropFirst(count("requests")).compactMap(entry(for:)) + stopped)
         return (page, reading)
     }
 
@@ -46,6 +50,15 @@ extension SimulatedGateway {
             $0.nonce = signature.slot.map { Amount(UInt64($0)) }
             $0.transaction = account.chain.text(of: signature.transaction)
             $0.isCancellation = signature.isCancellation
+        }
+    }
+
+    private func entry(for stop: PaymentStop, of account: AccountName) -> RecoveredRequest {
+        RecoveredRequest {
+            $0.id = stop.paymentID
+            $0.payer = account.payer
+            $0.kind = stop.kind.rawValue
+            $0.terms = Hex.encode(stop.terms)
         }
     }
 
@@ -64,11 +77,15 @@ extension SimulatedGateway {
 
 extension Invoices {
     /// An entry of the audit log, with the terms that the real one has in it.
-    func signature(in entry: RecoveredSignature, oldUntil lastOld: Moment?) -> LoggedSignature<Family> {
-        let order = entry.isCancellation ? nil : entry.id.flatMap { orders[$0] }
+    func signature(
+        in entry: RecoveredSignature, on chain: SimulatedChain, oldUntil lastOld: Moment?
+    ) -> LoggedSignature<Family> {
+        let transaction = ChainName.transactionID(in: entry.transaction) ?? []
+        let isInvoice = !entry.isCancellation && entry.id.flatMap { orders[$0] } != nil
+        let order = isInvoice ? chain.signed[transaction].map { World.transfer(of: $0.amount) } : nil
         var signature = LoggedSignature<Family>(
             id: entry.id, note: nil, time: Moment(milliseconds: entry.time), slot: entry.slot,
-            transaction: ChainName.transactionID(in: entry.transaction) ?? [], isCancellation: entry.isCancellation,
+            transaction: transaction, isCancellation: entry.isCancellation,
             effect: order?.effect, transfer: order?.transfer, summary: PaymentSummary())
         signature.isOld = lastOld?.hasReached(signature.time) == true
         return signature

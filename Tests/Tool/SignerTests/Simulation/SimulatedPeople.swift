@@ -51,8 +51,6 @@ final class SimulatedPeople {
     private(set) var reconsidered: Set<String> = []
     /// The IDs that have asked people for a cause of their own.
     var asked: Set<String> = []
-    /// Those of them that a lost journal knew about, until its successor has read the audit log.
-    var askedOnlyInLog: Set<String> = []
     /// Those of them that a budget has paid all the same.
     private(set) var escaped: Set<String> = []
     /// The IDs that were barred only with their list, and have no request in the inbox.
@@ -160,15 +158,6 @@ final class SimulatedPeople {
 
     /// For a rejection that neither the gateway nor the journal has any more.
     func forgetUnseenRows() { barred.subtract(exchange(&barredUnseen, with: [])) }
-
-    /// A journal doesn't import a request that has expired, so nothing holds its payment any more.
-    func forgetExpiredRequests(at now: Moment) {
-        let open = log.filter { entry in
-            guard case .wait(let since) = entry.event else { return false }
-            return !now.hasReached(since.adding(.seconds(3 * 24 * 3600)))
-        }
-        asked.subtract(askedOnlyInLog.subtracting(open.map(\.id)))
-    }
 
     func withdraw(_ id: String) {
         for (place, entry) in inbox[id, default: []].enumerated() where [.open, .approved].contains(entry.state) {

@@ -6,6 +6,7 @@ import TextFormats
 
 @testable import PaymentEngine
 @testable import PaymentJournal
+@testable import Signer
 @testable import SignerAPI
 
 /// The shell of the simulation: the real engine and the real journal, in a process that can crash at any write.
@@ -26,6 +27,7 @@ final class SimulatedSigner<World: SimulatedWorld> {
     private var database: SQLiteDatabase
     private var backup: SQLiteDatabase?
     private var account: Int64 = 0
+    private var payer = ""
     private var writer = AccountWriter(account: 0)
 
     var records: Records { Records(database: database) }
@@ -44,6 +46,7 @@ final class SimulatedSigner<World: SimulatedWorld> {
         let row = try records.account([UInt8](repeating: 1, count: 20), on: World.name, startingWith: World.newLedger)
         let state: AccountState<Family.Stored> = try row.state()
         account = row.number
+        payer = AccountName(row).payer
         writer = AccountWriter(account: account)
         engine = Engine(
             settings, family: World.family(state.family, at: now), account: state, book: try records.book(of: account),
@@ -94,8 +97,12 @@ final class SimulatedSigner<World: SimulatedWorld> {
         var order = order
         let id = order.id ?? ""
         order.review = try records.completing(
-            order.review, of: PaymentID(id), inList: order.summary.list, caller: settings.caller)
+            order.review, of: PaymentID(id), inList: order.summary.list, caller: settings.caller, payer: payer)
         return .pay(order, earlier: try payment(withID: id), .init())
+    }
+
+    func decisions(on ids: [PaymentID]) throws -> [LoggedDecision<Family>] {
+        try records.decisions(on: ids, of: account, caller: settings.caller, payer: payer)
     }
 
     func plan(recovering log: [LoggedSignature<Family>]) throws -> RecoveryPlan<Family> {

@@ -33,10 +33,8 @@ extension Simulation {
             try changeList(of: people, repeatsList: repeatsList)
             try changeCircumstances(of: people, repeatsList: repeatsList)
             try forgetLostRejectionOfList(by: people)
-            people.forgetExpiredRequests(at: now)
             try await passTick(
                 tick, requesting: min(tick / 4, invoices.ids.count), isCalm: false, repeatsList: repeatsList)
-            if signer.engine != nil { people.askedOnlyInLog = [] }
             try checkDecisions(of: people)
         }
         let paid = Set(invoices.ids.filter { invoices.reported[$0] == .mined })
@@ -115,10 +113,7 @@ extension Simulation {
         guard repeatsList else { return }
         for id in people.barred.sorted() where dice.chance(1) { invoices.changeNote(of: id) }
         if dice.chance(2) { try signer.takeBackup() }
-        guard dice.chance(0.4) else { return }
-        try loseDisk(withBackup: dice.chance(60))
-        let known = try KnownPayments(ids: Array(people.asked), transactions: [], in: signer.records)
-        people.askedOnlyInLog = people.asked.filter { !known.wasInInbox($0) }
+        if dice.chance(0.4) { try loseDisk(withBackup: dice.chance(60)) }
     }
 
     private func checkDecisions(of people: SimulatedPeople) throws {

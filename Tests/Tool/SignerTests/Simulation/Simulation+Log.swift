@@ -65,7 +65,7 @@ extension Simulation {
         var comparison = try LogComparison.all(of: [account], rows: records.accounts(), caller: "", in: records)[0]
         let hasMark = try records.stopsNewAccounts()
         let (page, reading) = gateway.readLog(after: comparison.bookmark.position, of: account)
-        let unknown = try records.unknown(in: page, at: now)
+        let unknown = try records.unknown(in: page)
         comparison.count(page)
         do {
             let outcome = try add(unknown, by: follower, isAddressInUse: isAddressInUse)
@@ -92,7 +92,9 @@ extension Simulation {
         _ extract: LogExtract, by follower: SimulatedFollower, isAddressInUse: Bool
     ) throws -> ImportOutcome {
         let finding = try signer.records.finding(in: extract.signatures, intactSince: follower.schedule.intactSince)
-        let plan = ImportPlan(for: extract, showing: finding, accounts: follower.accounts, checksAll: false)
+        let plan = ImportPlan(
+            for: extract, showing: finding, accounts: follower.accounts, caller: signer.settings.caller,
+            checksAll: false)
         var outcome = plan.outcome
         for step in plan.steps {
             switch step {
@@ -102,11 +104,13 @@ extension Simulation {
             case .tellEngines(let report): if !isAddressInUse { try ask(.take(report)) }
             case .reportOtherJournal: seen["other journal", default: 0] += 1
             case .addRequests(let page): try write { try $0.add(page.map(ImportedRequest.init)) }
-            case .addSignatures(_, let account, _) where isAddressInUse:
+            case .addSignatures(_, let account, _) where isAddressInUse,
+                .applyDecisions(_, let account) where isAddressInUse:
                 seen["address in use", default: 0] += 1
                 outcome.skipped.insert(account)
+            case .applyDecisions(let ids, _): try ask(.takeDecisions(signer.decisions(on: ids)))
             case .addSignatures(let pages, _, let lastOld):
-                for page in pages { try recover(page.map { invoices.signature(in: $0, oldUntil: lastOld) }) }
+                for page in pages { try recover(page.map { invoices.signature(in: $0, on: chain, oldUntil: lastOld) }) }
             }
         }
         return outcome

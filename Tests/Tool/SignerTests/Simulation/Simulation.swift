@@ -217,6 +217,8 @@ final class Simulation<World: SimulatedWorld> {
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))
+        case .logStops(let stops, let positions): return .stopsLogged(gateway.record(stops, at: positions))
+        case .judgeRecipient: return .recipientJudged(.success(nil))
         case .reply, .notify, .sign, .screen: return nil
         }
     }

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NodeCache
+import SignerAPI
+import TextFormats
+
+// Stores stops, brings them into the audit log, and applies those that it has. `Stops.swift` has the argument.
+
+/// What a sender wants for many rows at once.
+package enum StopWish: Sendable {
+    /// It leaves out those that are signed, so it never costs a fee.
+    case cancel
+    /// For waiting rows that their file no longer has.
+    case holdAsLost
+}
+
+/// All that the audit log has shown of people's decisions on one ID.
+package struct LoggedDecision<Chain: ChainTypes>: Sendable {
+    /// In its usual spelling.
+    let id: String
+    let review: Review
+    /// The journal's present row, if it's of this account.
+    let earlier: Payment<Chain>?
+
+    package init(id: String, review: Review, earlier: Payment<Chain>?) {
+        self.id = id
+        self.review = review
+        self.earlier = earlier
+    }
+}
+
+extension Engine {
+    // MARK: Wishes
+
+    /// It needs no turn, no node and no gateway. A payment that is mined or has ended stays as it is.
+    mutating func storeCancellation(of key: PaymentKey) {
+        guard let payment = book[key], !payment.isStopped, !payment.isFinal,
+            !payment.attempts.contains(where: { $0.receipt != nil })
+        else { return }
+        withdrawRequests(of: key)
+        book.update(key) { payment in
+            if Family.transactionsExpire {
+                payment.phase = .cancelled(explanation: Payment<Family>.wordsOnCancellation(expires: true))
+            }
+            // The log knows a payment only by its ID.
+            let status: StoredStop.Status = payment.id == nil ? .logged : .wished
+            payment.review.add(stop: StoredStop(.cancel, of: payment.effect, status: status))
+        }
+        schedule.forget(key)
+    }
+
+    mutating func stop(_ payments: [Payment<Family>], as wish: StopWish, from call: CallID) {
+        for row in payments {
+            book.adopt(row)
+            guard let payment = book[row.key], payment.firstTransaction == nil else { continue }
+            switch wish {
+            case .cancel:
+                lookUp(payment)
+                storeCancellation(of: payment.key)
+            case .holdAsLost: holdAsLost(payment)
+            }
+        }
+        enqueue(.logStops(then: .success(.recorded)), from: call)
+    }
+
+    private mutating func holdAsLost(_ payment: Payment<Family>) {
+        guard case .waiting = payment.phase, payment.state.name == .waiting, !payment.isLostRow else { return }
+        withdrawRequests(of: payment.key)
+        book.update(payment.key) { [now] in
+            $0.addHold(at: now)
+            $0.phase = .waiting(.lostRow, continues: false)
+        }
+        schedule.forget(payment.key)
+    }
+
+    /// For IDs that the signer hadn't received. The journal has their wishes already.
+    mutating func cancel(_ stops: [PaymentStop], _ decisions: [LoggedDecision<Family>], from call: CallID) {
+        take(decisions)
+        enqueue(.logStops(then: .success(.recorded)), from: call)
+        jobs[jobs.count - 1].stopsWithoutPayment = stops
+    }
+
+    // MARK: To the audit log
+
+    /// Whether the reply to the active job's order must wait until the log has had its chance.
+    var mustLogBeforeReply: Bool {
+        guard job.call != nil, job.isContinuedBySigner, let payment = activePayment, payment.awaitsLog else {
+            return false
+        }
+        return switch payment.phase {
+        case .rejected, .cancelled: true
+        // The holds of a long list share their entries.
+        case .waiting: stopWatch.isDue(at: now)
+        case .sending: false
+        }
+    }
+
+    /// Sends the next of the account's stops. The job then repeats its step.
+    ///
+    /// - Returns: true once the log has them all.
+    mutating func logStops() throws(SignerError) -> Bool {
+        let stops = nextStops
+        guard !stops.isEmpty else { return true }
+        guard !settings.isDepositAddress else {
+            settle(stops)
+            return false
+        }
+        try requireCompleteJournal()
+        guard try hasComparedNonces() else { return false }
+        job.awaitLogging(of: stops)
+        perform(.logStops(stops, positions: standing.positions))
+        return false
+    }
+
+    private var nextStops: [PaymentStop] {
+        var stops = Array(job.stopsWithoutPayment.prefix(StopCall.mostStops))
+        for key in book.unlogged.sorted() where stops.count < StopCall.mostStops {
+            guard let payment = book[key], let id = payment.id else { continue }
+            for stop in payment.review.stops where stop.status != .logged {
+                stops.append(PaymentStop(stop.kind, of: id, terms: stop.terms))
+            }
+        }
+        var seen: Set<PaymentStop> = []
+        return stops.filter { seen.insert($0).inserted }.pages(ofBytes: StopCall.safeBytes).first ?? []
+    }
+
+    /// `cancelled` leads people to pay again, so a nonce that no log explains must be settled first. A node that is
+    /// down shows no such nonce, and holds up nothing.
+    private mutating func hasComparedNonces() throws(SignerError) -> Bool {
+        guard Family.slots.canBeTakenByOthers else { return true }
+        let hasUnsentCancellation = book.unlogged.contains { key in
+            guard let payment = book[key], case .cancelled = payment.phase else { return false }
+            return payment.awaitsLog
+        }
+        guard hasUnsentCancellation else { return true }
+        do {
+            guard try quote(for: nil) != nil else { return false }
+        } catch {}
+        try family.requireMatchingChain(forID: true)
+        return true
+    }
+
+    mutating func loggingEnded(_ result: Result<String?, SignerError>) throws(SignerError) {
+        guard case .loggingStops(let stops) = job.stage else { return }
+        switch result {
+        case .success:
+            stopWatch.end(hasFailed: false, at: now)
+            settle(stops)
+        case .failure(let error) where error.reason == Reason.logUnread.rawValue:
+            try readLog(before: nil, offering: error.refusal?.position)
+        case .failure(let error):
+            // No journal can continue a payment for a caller that the rules don't let pay from this address.
+            if error.reason == Reason.notPermitted.rawValue { settle(stops.filter { $0.kind == .reject }) }
+            throw error
+        }
+    }
+
+    private mutating func settle(_ stops: [PaymentStop]) {
+        for stop in stops {
+            guard let key = book.payment(withID: stop.paymentID)?.key else { continue }
+            book.update(key) { payment in
+                let place = payment.review.stops.firstIndex { $0.kind == stop.kind && $0.terms == stop.terms }
+                if let place { payment.review.stops[place].status = .logged }
+                payment.review.logObstacle = nil
+            }
+        }
+        let settled = Set(stops)
+        job.stopsWithoutPayment.removeAll(where: settled.contains)
+        job.hasLoggedStops = true
+        job.startOver()
+    }
+
+    /// Tells each payment what its stop waits for.
+    mutating func noteUnloggedStops(after error: SignerError) {
+        guard !book.unlogged.isEmpty else { return }
+        stopWatch.end(hasFailed: true, at: now)
+        for key in book.unlogged where book[key]?.awaitsLog == true && book[key]?.review.logObstacle != error.sentence {
+            book.update(key) { $0.review.logObstacle = error.sentence }
+        }
+    }
+
+    // MARK: From the audit log
+
+    mutating func take(_ decisions: [LoggedDecision<Family>]) {
+        let reviews = Dictionary(decisions.map { ($0.id, $0.review) }) { _, last in last }
+        // These have read the journal before it had the decisions.
+        var hasNews = false
+        for place in jobs.indices {
+            if jobs[place].receive(reviews) { hasNews = true }
+        }
+        for number in Array(jobsInScreening.keys) { _ = jobsInScreening[number]?.receive(reviews) }
+        if hasNews { importCount += 1 }
+        for decision in decisions {
+            if let earlier = decision.earlier { book.adopt(earlier) }
+            guard let payment = book.payment(withID: decision.earlier?.id ?? decision.id) else { continue }
+            apply(stopsOf: decision.review, to: payment)
+            apply(requestsOf: decision.review, to: payment.key)
+        }
+    }
+
+    /// Also for the signatures of other addresses.
+    mutating func apply(stopsOf logged: Review, to old: Payment<Family>) {
+        var payment = old
+        let isRejected = logged.stops.contains { $0.kind == .reject && !old.review.has($0) }
+        payment.review.merge(stopsOf: logged)
+        guard payment.review != old.review else { return }
+        if isRejected { payment.takeLoggedRejection() }
+        if case .waiting = payment.phase, let conflict = payment.review.conflict(withEffect: payment.effect) {
+            payment.phase = .waiting(Refusal(conflict, after: nil), continues: false)
+        }
+        importCount += 1
+        book.save(payment)
+    }
+
+    /// The log doesn't tell a list's rejection from that of one row, so a dry run must come before a rejection counts.
+    private mutating func apply(requestsOf logged: Review, to key: PaymentKey) {
+        guard let payment = book[key], case .waiting = payment.phase else { return }
+        var review = payment.review
+        review.merge(recovered: Review(exposure: logged.exposure))
+        if !logged.rejections.isEmpty {
+            review.hold()
+            loggedRejections[key] = logged.rejections
+        }
+        guard review != payment.review else { return }
+        importCount += 1
+        book.update(key) { $0.review = review }
+    }
+
+    /// Gives a row to an order that the audit log shows as cancelled, so that its client can read that.
+    mutating func recordLoggedCancellation(of order: ClassifiedOrder<Family>) {
+        guard activePayment == nil, order.terms.review.recovered?.cancels(order.terms.effect) == true else { return }
+        var payment = newPayment(for: order).accepting(order.terms)
+        payment.caller = settings.caller
+        book.save(payment)
+    }
+}
+
+extension Payment {
+    fileprivate mutating func takeLoggedRejection() {
+        let refusal = Refusal(
+            explanation: "The audit log shows that a signer has rejected this payment. To pay it, send it again.")
+        switch phase {
+        case .waiting(_, continues: true): phase = .rejected(refusal)
+        case .sending where !attempts.contains(where: { $0.expires }): review.requireRepeatAfterLostSlot()
+        case .sending where !attempts.contains(where: { $0.receipt != nil }):
+            // Its transaction has expired since, and must not be rebuilt.
+            stopSending()
+            phase = .rejected(refusal)
+        case .waiting, .sending, .rejected, .cancelled: break
+        }
+    }
+}

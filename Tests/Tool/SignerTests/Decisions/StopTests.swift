@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Testing
+
+@testable import PaymentEngine
+@testable import SignerAPI
+
+@Suite("A cancellation, a correction or a rejection")
+struct StopTests {
+    private let frozen = SignerError.ofGateway(403, "frozen")
+    private let down = SignerError(.gatewayUnavailable, "The gateway is down.")
+
+    @Test("an unsigned payment is cancelled while the node is down")
+    func nodeIsDown() async throws {
+        let signer = try await EVMSigner()
+        signer.node.faults.limits = 100
+        #expect(try await signer.order("invoice").goesOn)
+        #expect(try await signer.cancel("invoice").state == .cancelled)
+        signer.node.faults.limits = 0
+        #expect(try await signer.settle() == [] && signer.gateway.stops.map(\.kind) == [.cancel])
+    }
+
+    @Test("until the audit log has it, the payment says what it waits for, and is never signed")
+    func gatewayIsDown() async throws {
+        let signer = try await EVMSigner()
+        (signer.gateway.failure, signer.gateway.failureOfStops) = (down, down)
+        try await signer.order("invoice")
+        let wished = try await signer.cancel("invoice")
+        #expect(wished.state == .waiting && wished.isCancelling && wished.awaitsLog && wished.explains("is down"))
+        signer.gateway.failure = nil
+        try await signer.restart()
+        try await signer.order("invoice")
+        try await signer.wait(seconds: 30)
+        signer.gateway.failureOfStops = nil
+        #expect(try await signer.wait(until: "invoice", is: .cancelled).isFinal && signer.gateway.requests.isEmpty)
+    }
+
+    private func cancelUnacceptedPayment(at signer: EVMSigner, refusing refusal: SignerError) async throws {
+        signer.rpc.refuseTransactions(with: .nodeIsDown)
+        try await signer.order("invoice", of: 1)
+        signer.gateway.failure = refusal
+        _ = try? await signer.cancel("invoice")
+        signer.gateway.failure = nil
+        signer.rpc.refuseTransactions(with: nil)
+    }
+
+    @Test("a signed payment that is cancelled during a freeze is never broadcast, and ends by itself")
+    func duringFreeze() async throws {
+        let signer = try await EVMSigner()
+        try await cancelUnacceptedPayment(at: signer, refusing: frozen)
+        try await signer.wait { !signer.pooled.isEmpty }
+        #expect(try await signer.settle() == [0] && signer.payment("invoice").state == .cancelled)
+    }
+
+    @Test("if the rules permit no cancellation, the next payment takes its nonce")
+    func nextPaymentTakesNonce() async throws {
+        let signer = try await EVMSigner()
+        try await cancelUnacceptedPayment(at: signer, refusing: .notPermitted)
+        try await signer.wait(seconds: 30)
+        #expect(try await signer.order("next", of: 2).nonce == 0)
+        #expect(try await signer.settle() == [2] && signer.payment("invoice").state == .cancelled)
+    }
+
+    @Test("that payment is signed again if the cancelled one wins after all")
+    func cancelledPaymentWins() async throws {
+        let signer = try await EVMSigner()
+        try await cancelUnacceptedPayment(at: signer, refusing: .notPermitted)
+        try await signer.order("next", of: 2)
+        signer.mine(signer.gateway.signed[0])
+        try await signer.wait()
+        signer.passBlocks(signer.finality)
+        try await signer.wait { signer.gateway.signed.count == 3 }
+        #expect(try await signer.settle() == [1, 2])
+    }
+
+    @Test("a rejected payment is corrected under its ID, and only approvers who see both terms release it")
+    func correction() async throws {
+        let signer = try await EVMSigner()
+        let people = signer.gateway.addPeople(hasBudget: false)
+        try await signer.order("invoice", of: 1)
+        people.decide("invoice", rejects: true)
+        try await signer.wait(until: "invoice", is: .rejected)
+        people.hasBudget = true
+        let conflict = try await #require(throws: SignerError.self) { try await signer.order("invoice", of: 10) }
+        #expect(conflict.reason == "id_conflict" && conflict.hint?.contains("--correct") == true)
+        #expect(try await signer.order("invoice", of: 10, corrects: true).inboxRequest != nil)
+        #expect(people.log.last?.note?.hasPrefix("[Corrected: was 1 USD") == true)
+        people.decide("invoice", rejects: false)
+        try await signer.wait { !signer.pooled.isEmpty }
+        #expect(try await signer.settle() == [10] && signer.gateway.stops.map(\.kind) == [.correct])
+    }
+
+    @Test("neither a signed nor a cancelled ID can be corrected")
+    func closedIDs() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("signed", of: 1)
+        signer.gateway.failure = frozen
+        try await signer.order("cancelled", of: 2)
+        try await signer.cancel("cancelled")
+        for id in ["signed", "cancelled"] {
+            let error = try await #require(throws: SignerError.self) {
+                try await signer.order(id, of: 4, corrects: true)
+            }
+            #expect(error.reason == "id_conflict")
+        }
+    }
+
+    @Test("a correction that the audit log doesn't have yet asks no one, and continues by itself")
+    func correctionWhileDown() async throws {
+        let signer = try await EVMSigner()
+        let people = signer.gateway.addPeople(hasBudget: false)
+        try await signer.order("invoice", of: 1)
+        signer.gateway.failureOfStops = down
+        #expect(try await signer.order("invoice", of: 10, corrects: true).awaitsLog)
+        people.decide("invoice", rejects: false)
+        try await signer.wait(seconds: 30)
+        #expect(people.log.count == 1 && signer.gateway.signed.isEmpty)
+        signer.gateway.failureOfStops = nil
+        try await signer.wait { people.log.count == 2 }
+    }
+
+    @Test("an accepted payment is rejected only once the audit log has that, and a repeat can still pay it")
+    func rejection() async throws {
+        let signer = try await EVMSigner()
+        (signer.gateway.failure, signer.gateway.failureOfStops) = (frozen, down)
+        try await signer.order("invoice", of: 1)
+        (signer.gateway.failure, signer.gateway.objections) = (nil, [1: .notPermitted])
+        try await signer.wait { try signer.payment("invoice").awaitsLog }
+        #expect(try signer.payment("invoice").state == .waiting)
+        signer.gateway.failureOfStops = nil
+        try await signer.wait(until: "invoice", is: .rejected)
+        signer.gateway.objections = [:]
+        #expect(
+            try await signer.order("invoice", of: 1).state == .sent && signer.gateway.stops.map(\.kind) == [.reject])
+    }
+}
