@@ -65,11 +65,6 @@ def test_a_signer_resumes_by_itself_and_a_repeated_list_pays_each_id_once(office
         standby.wait()
         payer.resumes(2)
     office.approve(request)
-    events = payer.signer.ask("events")[1]["events"]
-    last = [each["data"] for each in events if each["data"].get("id") == "large"][-1]
-    assert "may have lost its cancellation" in last["explanation"] and "goes_on" not in last
-    assert "Approvals alone won't pay it" in payer.tool("show large").stdout
-    payer.order("large", "2 ETH")
     with payer.mining():
         rows(payer, range(1, 7))
         for name in "large", *(f"row {number}" for number in range(1, 7)):

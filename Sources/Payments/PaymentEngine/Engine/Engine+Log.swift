@@ -82,7 +82,7 @@ extension Engine {
         guard standing.take(report) else { return }
         importCount += 1
         requireRepeatsAfterLostSlots()
-        stopWaitingPayments(as: .stopped)
+        if report.isVouchedFor { rejectWaitingPayments() }
         watch.noteActivity(at: now)
         watch.hurry()
     }
@@ -107,30 +107,24 @@ extension Engine {
         if (try? family.requireMatchingChain(forID: true)) == nil, beginReading() { return }
         let result = try family.confirm(lacking: lacking, by: quote, in: book)
         apply(result.findings)
-        if result.stopsWaitingPayments { stopWaitingPayments(as: .rejected) }
+        if result.stopsWaitingPayments { rejectWaitingPayments() }
         watch.noteActivity(at: now)
         watch.hurry()
         finish(.success(.confirmed(ended: result.ended)))
     }
 
-    private enum End {
-        case stopped, rejected
-    }
-
-    /// An old journal shows as waiting what may have been paid or cancelled since. Only a client may continue that.
-    private mutating func stopWaitingPayments(as end: End) {
+    /// What a person has vouched for can hide that a payment was paid or stopped. Only a client may continue it.
+    private mutating func rejectWaitingPayments() {
         for payment in book.payments.values {
             // Once its transaction has expired, it must not be rebuilt by itself either.
             if Family.slots.rebuildsSentPayments, case .sent = payment.state, case .sending = payment.phase {
                 book.update(payment.key) { $0.stopSending() }
             }
             guard case .waiting(let own, let continues) = payment.phase else { continue }
-            let isWaiting = payment.state.name == .waiting
-            if end == .rejected, isWaiting {
+            if payment.state.name == .waiting {
                 book.update(payment.key) { $0.phase = .rejected(.outOfSync) }
             } else if continues {
-                let cause = isWaiting ? Refusal.stopped(request: own?.request) : own
-                book.update(payment.key) { $0.phase = .waiting(cause, continues: false) }
+                book.update(payment.key) { $0.phase = .waiting(own, continues: false) }
             }
         }
     }
@@ -140,18 +134,9 @@ extension Refusal {
     fileprivate static let outOfSync = Refusal(
         reason: SignerError.Cause.needsConfirmation.rawValue,
         explanation: """
-            The payment was waiting while the journal was out of sync with the chain. If it hasn't been paid, send it \
-            again.
+            The payment was waiting while the journal was out of sync with the chain or the audit log. If it hasn't \
+            been paid, send it again.
             """)
-
-    fileprivate static func stopped(request: String?) -> Refusal {
-        Refusal(
-            reason: SignerError.Cause.needsConfirmation.rawValue,
-            explanation: """
-                The payment has stopped, because the journal was restored and may have lost its cancellation. To \
-                continue it, send it again with the same ID.
-                """, request: request)
-    }
 }
 
 extension SignerError {

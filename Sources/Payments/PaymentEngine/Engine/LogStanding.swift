@@ -32,8 +32,10 @@ package struct LogReport: Equatable, Sendable {
     package var failure: String?
     /// Whether no log was ever kept, so that there is nothing to ask about a new journal.
     package var hasNoLog = false
-    /// Whether a person has vouched for what is missing.
+    /// Whether a person has vouched for what is missing, or the tool has read it.
     package var isAccepted = false
+    /// Whether only a person's word lets the address continue.
+    package var isVouchedFor = false
     /// Whether the journal has no payment of the address, and has never read the log for it.
     package var isNew = false
     /// Whether it is a backup, has another timeline, or lacked an ID at its start.

@@ -71,8 +71,6 @@ struct Milestone: Equatable, Sendable {
     let state: StateName
     let isFinal: Bool
     let inboxRequest: String?
-    /// Whether a recovery has left it to the client to continue the payment.
-    let isStopped: Bool
 }
 
 extension Payment {
@@ -84,12 +82,7 @@ extension Payment {
         // A new journal must not repeat years of events.
         if attempts.contains(where: { $0.status == .unchecked }) { return nil }
         let isOpen = StateName.open.contains(state.name)
-        var isStopped = false
-        if case .waiting(let cause?, continues: false) = state {
-            isStopped = cause.reason == SignerError.Cause.needsConfirmation.rawValue
-        }
-        return Milestone(
-            state: state.name, isFinal: isFinal, inboxRequest: isOpen ? refusal?.request : nil, isStopped: isStopped)
+        return Milestone(state: state.name, isFinal: isFinal, inboxRequest: isOpen ? refusal?.request : nil)
     }
 
     /// False if it only waits to be reported as cancelled or rejected.

@@ -9,8 +9,8 @@ import SignerAPI
 import TextFormats
 
 /// What entries of the audit log show about the journal. An ID without any attempt was signed for another journal, or
-/// for a later state of this one. The later cases are graver.
-enum ImportFinding: Comparable, Sendable {
+/// for a later state of this one.
+enum ImportFinding: Sendable {
     case nothing
     case otherJournal
     case loss
@@ -132,14 +132,10 @@ extension Records {
         return try !hasSignedOnlyOthers(than: transaction, for: id)
     }
 
-    /// - Parameter intactSince: since when the journal is known to have lost nothing, by the signer's clock. The
-    ///   signatures have the enclave's.
-    func finding(in signatures: [RecoveredSignature], intactSince: Moment?) throws -> ImportFinding {
+    /// Whether one of them is for an ID without any attempt.
+    func lacksID(among signatures: [RecoveredSignature]) throws -> Bool {
         let known = try KnownPayments(of: LogExtract(signatures: signatures), in: self)
-        let foreign = signatures.filter { $0.id.map(known.hasAttempt) == false }
-        guard !foreign.isEmpty else { return .nothing }
-        guard let intactSince else { return .loss }
-        return foreign.contains { $0.time < intactSince.milliseconds } ? .loss : .otherJournal
+        return signatures.contains { $0.id.map(known.hasAttempt) == false }
     }
 
     func add(_ requests: [ImportedRequest]) throws {

@@ -99,7 +99,9 @@ struct LogComparison: Sendable {
         }
         report.hasGoneBack = hasGoneBack || outcome.hasFoundLoss
         report.isNew = isNew
+        let needsPerson = acceptance != .everything && report.obstacle(isRestored: isRestored) != nil
         report.isAccepted = acceptance.covers(report)
+        report.isVouchedFor = report.isAccepted && needsPerson
 
         let obstacle = report.obstacle(isRestored: isRestored)
         let isSettled = obstacle == nil

@@ -57,7 +57,7 @@ struct LogFollower {
     private func schedule(of term: Term) -> ReadingSchedule {
         if let schedule, schedule.term == term { return schedule }
         readings.update { $0.beginTerm() }
-        return ReadingSchedule(term: term, startingAt: now.moment)
+        return ReadingSchedule(term: term)
     }
 
     private func serve(_ request: LogReadings.Request, by schedule: inout ReadingSchedule) async throws -> LogReports {
@@ -69,7 +69,7 @@ struct LogFollower {
             return try await read(accepting: acceptance, by: &schedule)
         case .add(let extract):
             let importer = importer(for: schedule, at: now.moment)
-            let outcome = try await importer.add(importer.unknown(in: extract), checksAll: true)
+            let outcome = try await importer.add(importer.unknown(in: extract), meaning: .loss, checksAll: true)
             return outcome.hasFoundLoss ? try await read(accepting: .nothing, by: &schedule) : nothing
         case .tick:
             let hasTrouble = readings.status.trouble != nil
@@ -84,7 +84,7 @@ struct LogFollower {
     }
 
     private func importer(for schedule: ReadingSchedule, at now: Moment) -> LogImporter {
-        LogImporter(payments: payments, term: schedule.term, intactSince: schedule.intactSince, now: now)
+        LogImporter(payments: payments, term: schedule.term, now: now)
     }
 
     // MARK: One reading
@@ -103,7 +103,8 @@ struct LogFollower {
 
         let importer = importer(for: schedule, at: began.moment)
         let (read, unknown) = try await readLog(for: start.comparisons, importer)
-        let outcome = try await importer.add(unknown, checksAll: false)
+        let meaning = schedule.meaningOfUnknownID(key: key, isWhole: read.allSatisfy { $0.1?.isWhole == true })
+        let outcome = try await importer.add(unknown, meaning: meaning, checksAll: false)
         if needsNonces(outcome.hasFoundLoss), !needsNonces(false) {
             // The loss has left a mark, so the next reading begins with the nonces.
             return try await self.read(accepting: acceptance, by: &schedule)

@@ -12,8 +12,6 @@ import TextFormats
 struct LogImporter: Sendable {
     let payments: Payments
     let term: Term
-    /// See ``ReadingSchedule/intactSince``.
-    let intactSince: Moment?
     let now: Moment
 
     /// Leaves out what the journal has.
@@ -23,11 +21,13 @@ struct LogImporter: Sendable {
         return try await payments.journal.read { try $0.unknown(in: page) }
     }
 
-    /// - Parameter checksAll: whether old signatures are looked up too.
-    func add(_ extract: LogExtract, checksAll: Bool) async throws -> ImportOutcome {
+    /// - Parameters:
+    ///   - meaning: what it shows if the journal lacks an ID.
+    ///   - checksAll: whether old signatures are looked up too.
+    func add(_ extract: LogExtract, meaning: ImportFinding, checksAll: Bool) async throws -> ImportOutcome {
         guard extract.count > 0 else { return ImportOutcome() }
         payments.journal.unusedIDs.remove(extract.ids.map { PaymentID($0) })
-        let finding = try await finding(in: extract)
+        let finding = try await lacksID(in: extract) ? meaning : ImportFinding.nothing
         let accounts = payments.knownAccounts
         let plan = ImportPlan(
             for: extract, showing: finding, accounts: accounts.map(\.name), caller: payments.caller,
@@ -83,13 +83,11 @@ struct LogImporter: Sendable {
     }
 
     /// A page at a time, so that other work can use the journal in between.
-    private func finding(in extract: LogExtract) async throws -> ImportFinding {
-        var gravest = ImportFinding.nothing
-        for page in extract.signatures.pages(of: RecoveryStep.pageSize) where gravest != .loss {
-            let finding = try await payments.journal.read { try $0.finding(in: page, intactSince: intactSince) }
-            gravest = max(gravest, finding)
+    private func lacksID(in extract: LogExtract) async throws -> Bool {
+        for page in extract.signatures.pages(of: RecoveryStep.pageSize) {
+            if try await payments.journal.read({ try $0.lacksID(among: page) }) { return true }
         }
-        return gravest
+        return false
     }
 
     private func reportOtherJournal() {

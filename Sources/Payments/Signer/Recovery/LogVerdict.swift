@@ -65,8 +65,7 @@ extension Records {
         }
     }
 
-    /// The engines of the settled addresses have stopped their waiting payments by now, so clients can repeat them
-    /// after the event.
+    /// The engines of the settled addresses have resumed by now, so clients can repeat their payments after the event.
     func store(_ verdicts: [LogVerdict], at now: Moment) throws {
         guard let settled = verdicts.first(where: \.endsRecovery) ?? verdicts.first(where: \.isSettled) else { return }
         for verdict in verdicts where verdict.isSettled && !verdict.isStored {

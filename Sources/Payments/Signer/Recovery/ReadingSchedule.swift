@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import PaymentEngine
 import PaymentJournal
-import TextFormats
 import Timing
 
 /// When the ``LogFollower`` reads the audit log within one term. It does no I/O, and reads no clock.
@@ -20,20 +20,20 @@ struct ReadingSchedule {
     private static let idlePause = Duration.seconds(120)
 
     let term: Term
-    private let start: Moment
-    private var hasRead = false
+    /// The keys of the last readings that have got what the log could show, and all of it.
+    private var comparedKey: Int64?
+    private var wholeKey: Int64?
     private var last: (began: Instant, key: Int64, event: Int64)?
     /// nil if the next tick looks.
     private var nextLook: Instant?
 
-    init(term: Term, startingAt start: Moment) {
-        self.term = term
-        self.start = start
-    }
+    init(term: Term) { self.term = term }
 
-    /// Since when the journal is known to have lost nothing; nil until it has been compared with the log. Only a
-    /// signer whose journal has stayed open knows that.
-    var intactSince: Moment? { hasRead ? start : nil }
+    /// A journal that has stayed open loses nothing. So only a term's first reading, and its first whole one, can show
+    /// that it went back.
+    func meaningOfUnknownID(key: Int64, isWhole: Bool) -> ImportFinding {
+        comparedKey != key || isWhole && wholeKey != key ? .loss : .otherJournal
+    }
 
     /// Whether the last reading also answers a request from that time.
     ///
@@ -53,7 +53,8 @@ struct ReadingSchedule {
 
     /// - Parameter event: the journal's last one when the reading began.
     mutating func record(_ verdicts: [LogVerdict], key: Int64, event: Int64, from began: Instant, to now: Instant) {
-        if verdicts.hasCompared { hasRead = true }
+        if verdicts.hasCompared { comparedKey = key }
+        if verdicts.hasCompared, verdicts.allSatisfy({ $0.report.outages.isEmpty }) { wholeKey = key }
         last = (began, key, event)
         // During an outage, each reading starts at the same place, and takes longer than the last.
         let pause = verdicts.allSatisfy(\.isSettled) ? Self.busyPause : Self.pauseAtObstacle

@@ -15,10 +15,8 @@ struct FollowerTests {
     @Test("an intact journal passes a gap but no outage, and reports the gap until a person vouches for it")
     func passedGap() async throws { try await Script<SimulatedTron>().passGap() }
 
-    @Test(
-        "another journal's payment counts as a loss if the enclave's clock dates it before the signer's start",
-        arguments: [(0, "other journal"), (20, "other journal"), (-20, "recovery")])
-    func clockSkew(seconds: Int, finding: String) async throws {
+    @Test("another journal's payment is no loss for a running signer, whatever the clocks say", arguments: [20, -20])
+    func clockSkew(seconds: Int) async throws {
         let script = try Script<SimulatedEVM>()
         script.gateway.clockSkew = .seconds(seconds)
         let other = try Simulation(seed: 1, beside: script.simulation)
@@ -27,7 +25,7 @@ struct FollowerTests {
         for tick in 0..<10 { try await other.passTick(tick, requesting: 1, isCalm: true) }
 
         try script.simulation.readLog()
-        #expect(Set(script.simulation.seen.keys).intersection(["other journal", "recovery"]) == [finding])
+        #expect(Set(script.simulation.seen.keys).intersection(["other journal", "recovery"]) == ["other journal"])
         #expect(try script.payment(id).attempts.count == 1)
     }
 

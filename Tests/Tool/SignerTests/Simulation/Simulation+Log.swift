@@ -17,9 +17,9 @@ final class SimulatedFollower {
     /// Only distances from it matter.
     private let origin = ContinuousClock.now
 
-    init(for rows: [AccountRow], term: Term, at now: Moment) {
+    init(for rows: [AccountRow], term: Term) {
         accounts = rows.map(AccountName.init)
-        schedule = ReadingSchedule(term: term, startingAt: now)
+        schedule = ReadingSchedule(term: term)
     }
 
     func instant(at now: Moment) -> ContinuousClock.Instant { origin + .milliseconds(now.milliseconds) }
@@ -68,7 +68,8 @@ extension Simulation {
         let unknown = try records.unknown(in: page)
         comparison.count(page)
         do {
-            let outcome = try add(unknown, by: follower, isAddressInUse: isAddressInUse)
+            let meaning = follower.schedule.meaningOfUnknownID(key: Self.key, isWhole: reading.isWhole)
+            let outcome = try add(unknown, meaning: meaning, by: follower, isAddressInUse: isAddressInUse)
             let verdict = comparison.verdict(
                 on: reading, after: outcome, nonces: NonceEvidence(), accepting: acceptance)
             if [verdict].hasNewDoubts { try write { try $0.storeDoubts([verdict]) } }
@@ -89,9 +90,9 @@ extension Simulation {
     }
 
     private func add(
-        _ extract: LogExtract, by follower: SimulatedFollower, isAddressInUse: Bool
+        _ extract: LogExtract, meaning: ImportFinding, by follower: SimulatedFollower, isAddressInUse: Bool
     ) throws -> ImportOutcome {
-        let finding = try signer.records.finding(in: extract.signatures, intactSince: follower.schedule.intactSince)
+        let finding = try signer.records.lacksID(among: extract.signatures) ? meaning : ImportFinding.nothing
         let plan = ImportPlan(
             for: extract, showing: finding, accounts: follower.accounts, caller: signer.settings.caller,
             checksAll: false)

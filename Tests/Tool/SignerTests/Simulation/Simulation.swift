@@ -111,7 +111,7 @@ final class Simulation<World: SimulatedWorld> {
 
     func startSigner() throws {
         try signer.start(at: now)
-        follower = try SimulatedFollower(for: signer.records.accounts(), term: Int64(signer.generation), at: now)
+        follower = try SimulatedFollower(for: signer.records.accounts(), term: Int64(signer.generation))
         guard lateClaims > 0, dice.chance(lateClaims) else {
             try deliver(.started)
             try readLog()
