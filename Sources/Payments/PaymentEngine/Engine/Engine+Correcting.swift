@@ -30,57 +30,63 @@ extension Engine {
         return earlier.takesTerms(of: order.terms)
     }
 
-    /// The job then continues as that of any order, which refuses other terms for a payment that was signed meanwhile.
+    /// The terms change only once a gateway has admitted the stop, because the journal then has every signature. The
+    /// job continues as that of any order, which refuses other terms for a payment that has turned out to be signed.
     mutating func correct(by order: ClassifiedOrder<Family>) throws(SignerError) {
         job.key = earlierPayment(of: order)?.key
-        if isCorrection(order, of: activePayment) {
-            try requireCompleteJournal()
-            if let earlier = activePayment, try !isProvenUnsigned(earlier) { return }
-            var payment = (activePayment ?? newPayment(for: order)).corrected(by: order.terms)
-            payment.caller = settings.caller
-            payment.since = now
-            book.save(payment)
-            lastRequests[payment.key] = nil
-            approvalsNeeded[payment.key] = nil
-            schedule.forget(payment.key)
+        job.stopsWithoutPayment = []
+        guard isCorrection(order, of: activePayment), let id = activePayment?.id ?? order.terms.id else {
+            return job.proceedToPayment()
         }
-        // The gateway withdraws the old request with the stop, so that must come before the new one.
-        if activePayment?.awaitsLog == true, try !logStops() { return }
+        try requireCompleteJournal()
+        if let earlier = activePayment, Family.transactionsExpire, earlier.hasLiveAttempt {
+            // No new transaction could compete with it.
+            book.update(earlier.key) { [now] in $0.addHold(at: now) }
+            throw .mustWait(for: earlier, "has not expired")
+        }
+        let effect = order.terms.effect
+        guard job.hasLoggedStops || activePayment?.review.isCorrected(to: effect) == true else {
+            job.stopsWithoutPayment = [PaymentStop(.correct, of: id, terms: StoredStop.digest(of: effect))]
+            _ = try logStops()
+            return
+        }
+        storeCorrection(by: order) { $0.review.add(stop: StoredStop(.correct, of: effect, status: .logged)) }
         job.proceedToPayment()
     }
 
-    /// The response to a request for a signature may have been lost. Once a gateway has admitted a stop, the journal
-    /// has every signature.
-    ///
-    /// - Returns: false if the job must repeat its step.
-    private mutating func isProvenUnsigned(_ payment: Payment<Family>) throws(SignerError) -> Bool {
-        let live = payment.attempts.filter { $0.status.isWatched }
-        guard !live.isEmpty else { return true }
-        guard job.hasLoggedStops else {
-            if !payment.awaitsLog {
-                book.update(payment.key) { [now] in $0.review.add(stop: StoredStop(.hold, of: $0.effect, at: now)) }
-            }
-            _ = try logStops()
-            return false
-        }
-        // No new transaction could compete with it.
-        guard !Family.transactionsExpire else { throw .mustWait(for: payment, "has not expired") }
-        return true
-    }
-
-    /// A correction that the journal has continues by itself, once the audit log has it too.
+    /// During an outage, the journal keeps a correction as a wish, unless the response to a request for a signature
+    /// may have been lost.
     mutating func endCorrection(by order: ClassifiedOrder<Family>, after error: SignerError) {
-        guard let payment = activePayment else { return finish(.failure(error)) }
-        guard payment.effect == order.terms.effect, !payment.isOutdated, order.variant.signerContinues,
-            case .waiting = payment.phase
+        guard error.passesWithoutPerson, order.variant.signerContinues, isCorrection(order, of: activePayment),
+            activePayment?.hasLiveAttempt != true
         else {
-            withdrawRequests(of: payment.key)
+            if let key = job.key { withdrawRequests(of: key) }
             return finish(.failure(error))
         }
-        book.update(payment.key) { $0.phase = .waiting(Refusal(.correctionUnlogged, after: nil), continues: true) }
-        schedule.resume(payment, at: now)
+        storeCorrection(by: order) {
+            $0.phase = .waiting(Refusal(.correctionUnlogged, after: nil), continues: true)
+            $0.review.logObstacle = error.sentence
+        }
+        if let payment = activePayment { schedule.resume(payment, at: now) }
         finish(.success(.recorded))
     }
+
+    private mutating func storeCorrection(by order: ClassifiedOrder<Family>, _ change: (inout Payment<Family>) -> Void)
+    {
+        let earlier = activePayment
+        var payment = (earlier ?? newPayment(for: order)).corrected(by: order.terms)
+        payment.caller = settings.caller
+        payment.since = now
+        change(&payment)
+        book.save(payment)
+        lastRequests[payment.key] = nil
+        approvalsNeeded[payment.key] = nil
+        schedule.forget(payment.key)
+    }
+}
+
+extension Payment {
+    fileprivate var hasLiveAttempt: Bool { attempts.contains { $0.status.isWatched } }
 }
 
 extension SignerError {

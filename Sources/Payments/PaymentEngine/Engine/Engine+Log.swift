@@ -24,7 +24,7 @@ extension Engine {
 
     // MARK: Readings
 
-    /// For a nonce that the journal doesn't know. The job then repeats its step.
+    /// For a nonce that the journal doesn't know, and before a stop. The job then repeats its step.
     ///
     /// - Returns: false if its last reading has found nothing.
     mutating func beginReading() -> Bool {

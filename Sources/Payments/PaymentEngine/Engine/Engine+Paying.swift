@@ -277,7 +277,7 @@ extension Engine {
             else { continue }
             let refusal = Refusal(
                 explanation: "The payment expired after waiting three days to be sent. To pay it, send it again.")
-            book.update(payment.key) { $0.phase = .rejected(refusal) }
+            book.update(payment.key) { [now] in $0.reject(refusal, at: now) }
         }
     }
 }

@@ -162,12 +162,11 @@ extension Engine {
         dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: maxFee), asking: .replacement(signing))
     }
 
-    mutating func noteRefusal(ofReplacement signing: Job<Family>.Signing, _ error: SignerError) {
-        guard let payment = book[signing.key], case .sent(var sending) = payment.state else { return }
-        let kind = signing.draft.isCancellation ? "cancellation" : "bump"
+    mutating func noteRefusal(ofReplacement kind: String, of key: PaymentKey, _ error: SignerError) {
+        guard let payment = book[key], case .sent(var sending) = payment.state else { return }
         let request = error.setback == .outage ? sending.replacement?.request : error.openRequest
         sending.replacement = Refusal(
             reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
-        book.update(signing.key) { $0.phase = .sending(sending) }
+        book.update(key) { $0.phase = .sending(sending) }
     }
 }

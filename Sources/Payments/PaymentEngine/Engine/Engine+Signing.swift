@@ -153,7 +153,7 @@ extension Engine {
         switch (job.task, job.stage) {
         case (_, .signing(let signing)) where signing.phaseBefore == nil,
             (_, .readingLog(let signing, _)) where signing.phaseBefore == nil:
-            noteRefusal(ofReplacement: signing, error)
+            noteRefusal(ofReplacement: signing.draft.isCancellation ? "cancellation" : "bump", of: signing.key, error)
         case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
             broadcaster.noteFeeLimit(error.sentence, in: slot)
             describeDelay(in: slot)
@@ -176,7 +176,13 @@ extension Engine {
         case (.logStops(let result), _):
             noteUnloggedStops(after: error)
             if job.stopsWithoutPayment.isEmpty { return finish(result.withoutRejection) }
-        case (.cancel(let key), _): if book[key]?.awaitsLog == true { noteUnloggedStops(after: error) }
+        case (.cancel(let key), _):
+            if book[key]?.awaitsLog == true { noteUnloggedStops(after: error) }
+            // The next payment could no more replace a transaction with blobs than a cancellation can.
+            if book[key]?.slotToCancel != nil, error.reason != Reason.notSupported.rawValue, !error.isOf(.cannotCancel)
+            {
+                noteRefusal(ofReplacement: "cancellation", of: key, error)
+            }
         case (.bump, _), (.check, _), (.compareWithChain, _), (.confirm, _): break
         }
         // Such a cancellation continues by itself.
@@ -196,7 +202,7 @@ extension Result<Reply, SignerError> {
 }
 
 extension SignerError {
-    fileprivate var passesWithoutPerson: Bool { setback == .outage || reason == Reason.noGrant.rawValue }
+    var passesWithoutPerson: Bool { setback == .outage || reason == Reason.noGrant.rawValue }
 }
 
 extension Job.Signing {
@@ -223,7 +229,10 @@ extension Payment {
         let expiry =
             expiredSignatures > 0
             ? "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))." : nil
-        let marks = [review.markOfCorrection, review.doubt.map { NoteMark.doubt.text($0) }, expiry, review.mark]
+        let marks = [
+            review.markOfCorrection, review.doubt.map { NoteMark.doubt.text($0) }, markOfCancellation, expiry,
+            review.mark,
+        ]
         guard marks.contains(where: { $0 != nil }) else { return note }
         var text = (marks + [note]).compactMap(\.self).joined(separator: " ")
         while text.utf8.count > SignatureOrder<Chain>.mostNoteBytes { text.removeLast() }

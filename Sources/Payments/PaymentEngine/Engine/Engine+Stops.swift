@@ -10,7 +10,7 @@ import TextFormats
 
 /// What a sender wants for many rows at once.
 package enum StopWish: Sendable {
-    /// It leaves out those that are signed, so it never costs a fee.
+    /// It leaves out those that the journal shows as signed, whose cancellation would cost a fee.
     case cancel
     /// For waiting rows that their file no longer has.
     case holdAsLost
@@ -108,6 +108,9 @@ extension Engine {
             return false
         }
         try requireCompleteJournal()
+        // A gateway's fence doesn't know what its peers have signed.
+        let claimsUnsigned = stops.contains { [.cancel, .cancelTerms, .correct].contains($0.kind) }
+        if claimsUnsigned, job.readingCount == 0, beginReading() { return false }
         guard try hasComparedNonces() else { return false }
         job.awaitLogging(of: stops)
         perform(.logStops(stops, positions: standing.positions))
@@ -115,13 +118,15 @@ extension Engine {
     }
 
     private var nextStops: [PaymentStop] {
-        var stops = Array(job.stopsWithoutPayment.prefix(StopCall.mostStops))
+        var stops: [PaymentStop] = []
         for key in book.unlogged.sorted() where stops.count < StopCall.mostStops {
             guard let payment = book[key], let id = payment.id else { continue }
             for stop in payment.review.stops where stop.status != .logged {
                 stops.append(PaymentStop(stop.kind, of: id, terms: stop.terms))
             }
         }
+        // A new correction must follow an earlier one.
+        stops += job.stopsWithoutPayment.prefix(StopCall.mostStops)
         var seen: Set<PaymentStop> = []
         return stops.filter { seen.insert($0).inserted }.pages(ofBytes: StopCall.safeBytes).first ?? []
     }
@@ -167,8 +172,8 @@ extension Engine {
             }
         }
         let settled = Set(stops)
+        if job.stopsWithoutPayment.contains(where: settled.contains) { job.hasLoggedStops = true }
         job.stopsWithoutPayment.removeAll(where: settled.contains)
-        job.hasLoggedStops = true
         job.startOver()
     }
 

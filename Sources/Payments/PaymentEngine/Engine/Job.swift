@@ -125,9 +125,9 @@ struct Job<Family: ChainFamily>: Sendable {
     var importCountOfDraft: Int?
     var screening: (verdict: ScreeningVerdict, time: Moment)?
     var isRecipientJudged = false
-    /// Those of IDs without a payment that it must still log.
+    /// Those that it must still log, and that no payment has.
     var stopsWithoutPayment: [PaymentStop] = []
-    /// Whether a gateway has admitted a stop for it.
+    /// Whether a gateway has admitted one of those.
     var hasLoggedStops = false
 
     init(number: Int, task: Task, call: CallID?, hint: InboxHint?) {

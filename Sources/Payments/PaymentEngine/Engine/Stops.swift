@@ -73,7 +73,7 @@ extension Review {
         stops.contains { stop in
             switch stop.kind {
             case .cancel:
-                effect.isEmpty || stop.terms == StoredStop.digest(of: effect) || corrections.contains(stop.terms)
+                effect.isEmpty || stop.terms == StoredStop.digest(of: effect)
             case .cancelTerms: stop.terms == StoredStop.digest(of: effect)
             case .correct, .hold, .reject: false
             }
@@ -121,6 +121,11 @@ extension Payment {
     /// Whether it waits because its file no longer has it.
     package var isLostRow: Bool {
         if case .waiting(let refusal?, _) = phase { refusal.reason == Refusal.lostRow.reason } else { false }
+    }
+
+    /// For approvers; nil unless its ID was cancelled with other terms.
+    var markOfCancellation: String? {
+        review.stops.contains { $0.kind == .cancel } && !isStopped ? "A payment with this ID was cancelled." : nil
     }
 
     /// The slot of a stopped payment whose last sent transaction can still pay it.

@@ -69,7 +69,9 @@ extension ChainContext {
             guard exchange.answer.status == 200 else {
                 throw SignerError(refused: exchange.answer, by: client.gateway.address)
             }
-            guard case .logged(let position) = try exchange.stopOutcome else { return (nil, nil) }
+            var position: String?
+            if case .logged(let next) = try exchange.stopOutcome { position = next }
+            record(isUnfenced: position == nil)
             return (position, position)
         }
     }

@@ -88,7 +88,10 @@ struct SignedIDs: Sendable {
         _ request: () async throws -> WalletClient.Exchange
     ) async throws -> WalletClient.Exchange {
         let id = transaction.id
-        _ = try await journal.read { try $0.admission(of: transaction, from: account) }
+        try await journal.read { [caller = payments?.caller ?? ""] in
+            _ = try $0.admission(of: transaction, from: account)
+            try $0.requireNoStop(of: id, caller: caller, from: account)
+        }
         let marks = payments?.readings.signingMarks
         marks?.begin(id)
         defer { marks?.end(id) }
@@ -133,11 +136,16 @@ extension Records {
     ) throws -> IdentifiedTransaction.Admission {
         let claims = try signedRows(of: transaction.id).filter { !$0.isTransactionRow }
         let earlier = try report(withID: transaction.id, caller: nil)
-        // Only a payment has stops, and this call can't ask approvers on its behalf.
-        let logged = try account.flatMap { try recoveredReview(of: transaction.id, caller: "", payer: $0.payer) }
-        guard logged?.stops.isEmpty ?? true else { throw SignerError.idOfPayment }
         return try transaction.admission(
             after: claims, earlier?.payment, isOfSameAccount: earlier.map { AccountName($0.account) } == account)
+    }
+
+    /// Only a payment has stops, and the `sign` call can't ask approvers on its behalf.
+    fileprivate func requireNoStop(of id: PaymentID, caller: String, from account: AccountName?) throws {
+        guard let logged = try recoveredReview(of: id, caller: caller, payer: account?.payer ?? "") else { return }
+        // Without a node for the address, that signature may be this call's own, whose response was lost.
+        let isSignedElsewhere = account != nil && !logged.signedFrom.isEmpty
+        guard logged.stops.isEmpty, !isSignedElsewhere else { throw SignerError.idOfPayment }
     }
 
     /// Call it once the transaction is signed, and before the client gets it. It throws if the client must not.
