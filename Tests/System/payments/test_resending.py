@@ -153,9 +153,7 @@ def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(offi
     office.load(rule)
     first = payer.start().pay("invoice")
     assert payer.cancel("invoice")["reason"] == "not_permitted"
-    payer.node.drop()
-    assert payer.until("the node has it again", payer.node.pooled)[0].hash == first
-    assert payer.payment("invoice")["state"] == "sent"
+    assert payer.payment("invoice")["cancelling"]
     office.load(rule | {"also": ["cancel"]})
     dear = {"maxFeePerGas": hex(3000 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
     assert payer.refusal(value=0, to=payer.address, nonce="0x0", **dear)["reason"] == "not_permitted"
@@ -164,17 +162,13 @@ def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(offi
     assert payer.paid() == [0]
 
 
-@pytest.mark.parametrize("asks_again", [True, False], ids=["asked again", "unasked"])
-def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer, asks_again):
+def test_the_next_payment_takes_the_nonce_once_a_person_has_rejected_the_cancellation(office, payer):
     payer.wallet["seed_type"] = "listed"
     rule = SUBJECTS | {"seed_types": ["listed"], "max_value": "1 ETH"}
     office.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
-    name = f"due {asks_again}"  # the shared gateway keeps a rejection by its ID
-    first = payer.start(*MAX_FEE).pay(name)
+    name = "due"  # the shared gateway keeps a rejection by its ID
+    payer.start(*MAX_FEE).pay(name)
     assert payer.cancel(name)["reason"] == "approval_required"
     office.inbox.reject(payer.payment(name)["request"], office.dora, "It is due.")
-    if asks_again:
-        assert payer.cancel(name)["reason"] == "rejected"
-    payer.kill()
-    replacement(payer.start(*BUMP, *MAX_FEE), first)
-    assert payer.paid() == [1]
+    payer.pay("next", 2)
+    assert payer.paid() == [2] and payer.reaches(name, "cancelled")

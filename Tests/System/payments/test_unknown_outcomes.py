@@ -30,7 +30,7 @@ def test_an_unsigned_payment_is_not_cancelled_while_no_one_knows_what_has_used_i
     payer.pay("other", 2)
     payer.node.mine(kept)
     assert payer.cancel("invoice").get("reason") == "nonce_pending"
-    assert payer.payment("invoice")["state"] == "rejected" and payer.paid() == [1]
+    assert payer.payment("invoice")["cancelling"] and payer.paid() == [1]
 
 
 def test_a_count_that_lags_does_not_hide_that_the_journal_was_restored(payer, folder):

@@ -132,17 +132,22 @@ extension Engine {
     }
 
     /// `cancelled` leads people to pay again, so a nonce that no log explains must be settled first. A node that is
-    /// down shows no such nonce, and holds up nothing.
+    /// down holds up only an attempt whose signature could be in a missing part of the log.
     private mutating func hasComparedNonces() throws(SignerError) -> Bool {
         guard Family.slots.canBeTakenByOthers else { return true }
-        let hasUnsentCancellation = book.unlogged.contains { key in
-            guard let payment = book[key], case .cancelled = payment.phase else { return false }
-            return payment.awaitsLog
+        let unsent = book.unlogged.sorted().compactMap { book[$0] }.filter { payment in
+            if case .cancelled = payment.phase { payment.awaitsLog } else { false }
         }
-        guard hasUnsentCancellation else { return true }
-        do {
-            guard try quote(for: nil) != nil else { return false }
-        } catch {}
+        guard !unsent.isEmpty else { return true }
+        let doubtful = standing.hasWholeLog ? [] : unsent.flatMap { $0.attempts }.filter { $0.status == .open }
+        do throws(SignerError) {
+            guard let quote = try quote(for: nil) else { return false }
+            for attempt in doubtful where book.hasAttempt(.open, in: attempt.slot) {
+                try family.requireUnused(attempt.slot, by: quote, in: book)
+            }
+        } catch {
+            guard doubtful.isEmpty else { throw error }
+        }
         try family.requireMatchingChain(forID: true)
         return true
     }

@@ -110,6 +110,8 @@ package struct LogStanding: Sendable {
     private(set) var isRestored: Bool
     /// nil while it may sign.
     private(set) var obstacle: SignerError? = .logNotRead
+    /// Whether the last reading has missed nothing.
+    private(set) var hasWholeLog = false
     /// The newest is last.
     package private(set) var positions: [String] = []
     private(set) var isReading = false
@@ -155,6 +157,7 @@ package struct LogStanding: Sendable {
     mutating func take(_ report: LogReport) -> Bool {
         let wasRestored = isRestored || report.hasGoneBack
         obstacle = report.obstacle(isRestored: isRestored)
+        hasWholeLog = report.failure == nil && report.missing.isEmpty
         isRestored = wasRestored && obstacle != nil
         return wasRestored && obstacle == nil
     }
