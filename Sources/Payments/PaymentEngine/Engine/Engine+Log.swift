@@ -82,7 +82,7 @@ extension Engine {
         guard standing.take(report) else { return }
         importCount += 1
         requireRepeatsAfterLostSlots()
-        if report.isVouchedFor { rejectWaitingPayments() }
+        if report.isVouchedFor { leavePaymentsToClients(as: .waiting(.outOfSync, continues: false)) }
         watch.noteActivity(at: now)
         watch.hurry()
     }
@@ -107,22 +107,22 @@ extension Engine {
         if (try? family.requireMatchingChain(forID: true)) == nil, beginReading() { return }
         let result = try family.confirm(lacking: lacking, by: quote, in: book)
         apply(result.findings)
-        if result.stopsWaitingPayments { rejectWaitingPayments() }
+        if result.stopsWaitingPayments { leavePaymentsToClients(as: .rejected(.outOfSync)) }
         watch.noteActivity(at: now)
         watch.hurry()
         finish(.success(.confirmed(ended: result.ended)))
     }
 
     /// What a person has vouched for can hide that a payment was paid or stopped. Only a client may continue it.
-    private mutating func rejectWaitingPayments() {
+    private mutating func leavePaymentsToClients(as phase: PaymentPhase) {
         for payment in book.payments.values {
             // Once its transaction has expired, it must not be rebuilt by itself either.
             if Family.slots.rebuildsSentPayments, case .sent = payment.state, case .sending = payment.phase {
                 book.update(payment.key) { $0.stopSending() }
             }
             guard case .waiting(let own, let continues) = payment.phase else { continue }
-            if payment.state.name == .waiting {
-                book.update(payment.key) { $0.phase = .rejected(.outOfSync) }
+            if payment.state.name == .waiting, !payment.isLostRow {
+                book.update(payment.key) { $0.phase = phase }
             } else if continues {
                 book.update(payment.key) { $0.phase = .waiting(own, continues: false) }
             }

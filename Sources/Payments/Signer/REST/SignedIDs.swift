@@ -23,7 +23,7 @@ import Wallets
 /// request also names a position, so the journal has what others have signed (`LogStanding.swift`).
 struct SignedIDs: Sendable {
     /// Sends the request with this header, and verifies the signature.
-    typealias Request = (LogClaim?) async throws -> WalletClient.Exchange
+    typealias Request = (LogClaim?, _ requiresApprovals: Bool) async throws -> WalletClient.Exchange
 
     /// A signer without a node opens its journal only for these.
     let journal: @Sendable () async -> Journal
@@ -40,7 +40,7 @@ struct SignedIDs: Sendable {
             if let obstacle = await payments?.readings.firstReport(in: term).obstacle(isRestored: false) {
                 throw obstacle
             }
-            return try await attempt(transaction, from: nil, in: journal, term) { try await request(nil) }
+            return try await attempt(transaction, from: nil, in: journal, term) { try await request(nil, $0) }
         }
         return try await context.turns.withTurn(of: payer.address, in: term) { standing in
             let chain = try await context.nodes.name()
@@ -52,7 +52,7 @@ struct SignedIDs: Sendable {
                 let claim = LogClaim(of: payer, on: chain, positions: standing.positions)
                 do {
                     let exchange = try await attempt(transaction, from: account, in: journal, term) {
-                        try await request(claim)
+                        try await request(claim, $0)
                     }
                     let position = try exchange[WalletCalls.answer.position]
                     if let position { standing.advance(to: position) }
@@ -85,17 +85,19 @@ struct SignedIDs: Sendable {
     /// a transaction of the journal with the record.
     private func attempt(
         _ transaction: IdentifiedTransaction, from account: AccountName?, in journal: Journal, _ term: Term,
-        _ request: () async throws -> WalletClient.Exchange
+        _ request: (_ requiresApprovals: Bool) async throws -> WalletClient.Exchange
     ) async throws -> WalletClient.Exchange {
         let id = transaction.id
-        try await journal.read { [caller = payments?.caller ?? ""] in
-            _ = try $0.admission(of: transaction, from: account)
-            try $0.requireNoStop(of: id, caller: caller, from: account)
+        let isHeld = try await journal.read { [caller = payments?.caller ?? ""] records in
+            let admission = try records.admission(of: transaction, from: account)
+            let hasAskedPeople = try records.hasAskedPeople(about: id, caller: caller, from: account)
+            // Any other transaction competes with one that is released already.
+            return hasAskedPeople && [.first, .replacesExpired].contains(admission)
         }
         let marks = payments?.readings.signingMarks
         marks?.begin(id)
         defer { marks?.end(id) }
-        let exchange = try await request()
+        let exchange = try await request(isHeld)
         journal.unusedIDs.remove([id])
         let signed = try exchange[WalletCalls.answer.transactionID].flatMap { ChainName.transactionID(in: $0) }
         try await journal.write(in: term) { try $0.record(transaction, as: signed, from: account) }
@@ -140,12 +142,17 @@ extension Records {
             after: claims, earlier?.payment, isOfSameAccount: earlier.map { AccountName($0.account) } == account)
     }
 
-    /// Only a payment has stops, and the `sign` call can't ask approvers on its behalf.
-    fileprivate func requireNoStop(of id: PaymentID, caller: String, from account: AccountName?) throws {
-        guard let logged = try recoveredReview(of: id, caller: caller, payer: account?.payer ?? "") else { return }
+    /// By the audit log.
+    ///
+    /// - Throws: if the ID has a stop, which only a payment can have.
+    fileprivate func hasAskedPeople(about id: PaymentID, caller: String, from account: AccountName?) throws -> Bool {
+        guard let logged = try recoveredReview(of: id, caller: caller, payer: account?.payer ?? "") else {
+            return false
+        }
         // Without a node for the address, that signature may be this call's own, whose response was lost.
         let isSignedElsewhere = account != nil && !logged.signedFrom.isEmpty
         guard logged.stops.isEmpty, !isSignedElsewhere else { throw SignerError.idOfPayment }
+        return logged.requiresApprovals
     }
 
     /// Call it once the transaction is signed, and before the client gets it. It throws if the client must not.

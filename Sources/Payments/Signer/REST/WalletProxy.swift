@@ -74,13 +74,18 @@ struct WalletProxy: Sendable {
 
     /// - Returns: the fields of the response.
     private func sign(_ request: SignatureCall) async throws -> WrittenJSON.Members {
-        let body = WrittenJSON.object(request.members + request.sharedWallet).bytes
-        func send(_ claim: LogClaim?) async throws -> WalletClient.Exchange {
+        func send(_ claim: LogClaim?, _ requiresApprovals: Bool) async throws -> WalletClient.Exchange {
+            var members = request.members + request.sharedWallet
+            if requiresApprovals {
+                let name = WalletCalls.request.requiresApprovals.name
+                members = members.filter { $0.name != name } + [(name, WrittenJSON(JSONValue.bool(true)))]
+            }
+            let body = WrittenJSON.object(members).bytes
             let exchange = try await client.granted(.sign, body, claim: claim)
             try checkSignature(of: exchange, asked: request.fields, ofWalletAt: request.place)
             return exchange
         }
-        guard let transaction = request.identified else { return try await declaredFields(of: send(nil)) }
+        guard let transaction = request.identified else { return try await declaredFields(of: send(nil, false)) }
         let exchange = try await signedIDs.signature(of: transaction, by: send)
         return try declaredFields(of: exchange).filter { $0.name != keys.position.name }
     }
