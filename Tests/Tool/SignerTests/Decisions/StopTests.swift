@@ -92,6 +92,19 @@ struct StopTests {
         #expect(try await signer.settle() == [10] && signer.gateway.stops.map(\.kind) == [.correct])
     }
 
+    @Test("stops for other terms burn no ID: it can be corrected, and then needs approvals")
+    func otherTerms() {
+        var terms = ReviewTerms()
+        var logged = Review()
+        logged.stops = [StoredStop(.cancel, of: [9], status: .logged)]
+        terms.recovered = logged
+        #expect(!logged.cancels([1]) && logged.requiresApprovals && terms.conflict(withEffect: [1]) == nil)
+        logged.add(stop: StoredStop(.correct, of: [9], status: .logged))
+        terms.recovered = logged
+        terms.corrects = true
+        #expect(!logged.cancels([1]) && terms.conflict(withEffect: [1]) == nil)
+    }
+
     @Test("neither a signed nor a cancelled ID can be corrected")
     func closedIDs() async throws {
         let signer = try await EVMSigner()
