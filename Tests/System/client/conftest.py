@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""One instance with a budget for each file. Each test has its own signer, journal, wallet and chain."""
+"""Each test has its own instance with a budget, and its own signer, journal, wallet and chain."""
 
 import json
 import os
@@ -106,10 +106,11 @@ def front(payer, stack):
     return stack.enter_context(Front(payer).running())
 
 
-@pytest.fixture(scope="module")
-def office(share, ceremony):
-    shared = share(ceremony, LOG_LEVEL="info")
-    return ThriftyOffice(shared.members, shared.instance)
+@pytest.fixture
+def office(ceremony, folder, stack):
+    """An audit log ties each ID of a caller to one address, so tests can't share one."""
+    company = ceremony.copy(folder / "o", LOG_LEVEL="info").open(stack)
+    return ThriftyOffice(company.members, company.instance)
 
 
 @pytest.fixture

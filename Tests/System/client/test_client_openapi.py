@@ -9,7 +9,7 @@ import urllib.parse
 
 import pytest
 import renclave_client as client
-from payer import ANN, Payer
+from payer import ANN, Payer, PayoutOffice
 from renclave_client.errors import KINDS
 from renclave_client.results import State
 
@@ -17,7 +17,9 @@ TERMS = {"id": "a", "to": ANN, "amount": "1 USDC", "note": "March", "chain": "ba
 
 
 @pytest.fixture(scope="module")
-def document(office, shared_folder):
+def document(share, ceremony, shared_folder):
+    shared = share(ceremony)
+    office = PayoutOffice(shared.members, shared.instance)
     with contextlib.ExitStack() as stack:
         status, document = Payer(office, shared_folder, stack).start().signer.ask("openapi.json")
     assert status == 200

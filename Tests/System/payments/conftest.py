@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""One instance under production's rules for each file. Each test has its own signer, journal, wallet and chain."""
+"""Each test has its own instance under production's rules, and its own signer, journal, wallet and chain."""
 
 import pytest
 from payer import Payer, PayoutOffice
 
 
-@pytest.fixture(scope="module")
-def office(share, ceremony):
-    shared = share(ceremony, LOG_LEVEL="info")
-    return PayoutOffice(shared.members, shared.instance)
+@pytest.fixture
+def office(ceremony, folder, stack):
+    """An audit log ties each ID of a caller to one address, so tests can't share one."""
+    company = ceremony.copy(folder / "o", LOG_LEVEL="info").open(stack)
+    return PayoutOffice(company.members, company.instance)
 
 
 @pytest.fixture

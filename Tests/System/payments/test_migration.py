@@ -67,7 +67,7 @@ def import_key(office):
     return wallet
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def wallet(office):
     return import_key(office)
 

@@ -166,7 +166,7 @@ def test_the_next_payment_takes_the_nonce_once_a_person_has_rejected_the_cancell
     payer.wallet["seed_type"] = "listed"
     rule = SUBJECTS | {"seed_types": ["listed"], "max_value": "1 ETH"}
     office.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
-    name = "due"  # the shared gateway keeps a rejection by its ID
+    name = "due"
     payer.start(*MAX_FEE).pay(name)
     assert payer.cancel(name)["reason"] == "approval_required"
     office.inbox.reject(payer.payment(name)["request"], office.dora, "It is due.")
