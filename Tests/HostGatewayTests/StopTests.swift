@@ -2,9 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Foundation
 import GatewayAPI
 import Protocol
 import Testing
+import VectorKit
 
 @testable import HostGateway
 
@@ -93,6 +95,16 @@ struct StopTests {
             Inbox(stops: stored.stops, now: { time }).lastStop(of: payment, hasReadLog: true)
         }
         #expect(kinds == [.cancel, nil])
+    }
+
+    @Test("an inbox of version 36 opens with its stops, and with the address of its rejection")
+    func version36() throws {
+        let bytes = try Data(contentsOf: Vectors.ownFolder.appending(path: "files/36/stops/audit.jsonl.inbox"))
+        let lines = Array(bytes).split(separator: 0x0A).map { Array($0) }
+        let stored = try #require(StoredInbox(head: lines[0], lines: Array(lines.dropFirst())))
+        let stops = Inbox(stops: stored.stops, now: { 0 }).stops
+        #expect(stops.map(\.stop.kind) == [.correct, .cancel] && stops.first?.releasedSlot != nil)
+        #expect(stored.rejections.first?.payment.payer == "0xd3b6B1Dd33277777BC345d26d5bf0e387c381df7")
     }
 
     @Test("a flood of stops stays within its callers' shares, and pushes out none of another's")

@@ -7,7 +7,7 @@ import json
 import pytest
 from approvers import Office, start_two
 from calls import SMALL, entries, information, payment
-from instances import ask, wait_until
+from instances import ROOT, ask, wait_until
 
 BOTH = {"callers": ["payouts", "second"]}
 
@@ -71,3 +71,9 @@ def test_a_stop_goes_to_the_holder_of_the_grant_and_outdates_other_positions(tri
     assert stop(office.instance, recorded["position"])["reason"] == "log_unread"
     assert [[len(each["stops"]) for each in entries(instance) if each["kind"] == "stop"]
             for instance in (office.instance, other)] == [[2, 1], []]
+
+
+def test_a_log_of_version_36_still_opens(trial):
+    old = ROOT / "Tests/Vectors/files/36/stops"
+    shown = trial.run("", f"cd '{old}'; renclave audit show audit.jsonl --quorum trial.quorum").stdout
+    assert 'cancel: payment ID "INV-7"' in shown and "dora rejected" in shown
