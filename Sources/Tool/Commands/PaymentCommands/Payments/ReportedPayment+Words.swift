@@ -106,6 +106,7 @@ extension ReportedPayment {
         add("", isRoutine && !isCancelling ? nil : "It \(words)")
         add("Amount", amount?.asMoney)
         add("To", receiver)
+        add("IN DOUBT", state == .waiting ? warning : nil)
         add("From", "\(from) on \(chain?.description ?? "an unknown chain")")
         add("Note", note?.quoted)
         add("Created", created)
