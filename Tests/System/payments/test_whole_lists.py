@@ -256,6 +256,25 @@ def test_a_rejected_row_of_a_held_list_returns_to_the_approvers_whether_it_is_co
     assert payer.order("next month", "0.01 ETH", list="June")["state"] == "sent"
 
 
+def test_a_mistyped_id_cancels_nothing_and_a_single_payment_is_corrected_only_on_request(clerk):
+    payer = clerk.payer
+    send = f"--to Ann --id INV-1 --yes --timeout 0 --signer {payer.signer.url}"
+    clerk.run(f"send 2 ETH {send}", 1)
+    assert "Nothing was cancelled" in payer.tool("cancel INV-l --yes", 1).stderr
+    clerk.trial.write("May.csv", "id,to,amount\nINV-l,Ann,2 ETH\n")
+    assert re.search("Not received +row 2", clerk.send("--cancel", 0))
+    clerk.trial.write("May.csv", "id,to,amount\nINV-1,Ann,3 ETH\n")
+    assert "use renclave payments cancel" in clerk.send("--cancel")
+
+    assert "add --correct" in clerk.run(f"send 0.2 ETH {send}", 1)
+    assert (payer.payment("INV-1")["state"], payer.payment("INV-1")["amount"]) == ("waiting", "2 ETH")
+    assert re.search(r'"INV-1" was 2 ETH .*\s+and becomes 0\.2 ETH', clerk.run(f"send 0.2 ETH {send} --correct", 1))
+    entry, = (each for each in clerk.office.inbox.all().values() if each["state"] == "waiting")
+    assert "was 2 ETH" in json.loads(entry["text"])["note"] and not payer.gateway.signed, "the budget would cover it"
+    clerk.office.approve(entry["request"])
+    payer.until("it is paid", lambda: payer.paid() == [ETHER // 5])
+
+
 def test_a_row_that_its_file_has_lost_is_named_and_held_until_it_is_sent_again(clerk):
     payer = clerk.payer
     clerk.write([60, 70])

@@ -126,11 +126,19 @@ struct ListCancellation {
                 continue
             }
             if let row {
-                refusals.append(PaymentList.Fault(row: row.number, PayoutPlan.sentence(error, about: row)))
+                refusals.append(PaymentList.Fault(row: row.number, Self.sentence(error, about: row)))
             } else {
                 otherRefusals.append("\((result.id ?? "").quoted) is NOT cancelled: \(error.sentence)")
             }
         }
+    }
+
+    /// The signer's hint for a conflict is for someone who wants to pay.
+    private static func sentence(_ refusal: SignerRefusal, about row: PaymentList.Row) -> String {
+        guard refusal.reason == SignerError.Cause.idConflict.rawValue else {
+            return PayoutPlan.sentence(refusal, about: row)
+        }
+        return "\(refusal.sentence) If you mean that payment, use renclave payments cancel."
     }
 
     private var faults: [PaymentList.Fault] { ownFaults + refusals }
@@ -183,6 +191,11 @@ struct ListCancellation {
                 isPlan && standing == .unsigned ? "To cancel" : label,
                 "\(RowSummary.count(items.count)) (\(Self.totals(of: items))): \(Self.names(of: items))")
             if !remark.isEmpty { page.add("", remark) }
+        }
+        if case let unreceived = rows.filter({ $0.payment == nil }).compactMap(\.number), !unreceived.isEmpty {
+            page.add("Not received", "\(RowSummary.ranges(unreceived)): The signer has no payment with such an ID.")
+            page.add("", "Only the same ID with the same recipient and amount is stopped.")
+            page.add("", "If an ID is mistyped, check the payment that you meant, because it may still be open.")
         }
         let problems = faults.sorted { $0.row < $1.row }.map {
             RowSummary.Line(row: $0.row, text: "Row \($0.row) is NOT cancelled: \($0.sentence)", kind: $0.sentence)

@@ -122,9 +122,13 @@ struct PaymentsCancelCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let payment = try await signer.withClient(in: session) { client in
-            if !yes { for line in try await client.show(id).page(advice: nil) { session.output.remark(line) } }
-            try Confirmation.ask("Cancel this payment?", isGiven: yes, in: session)
-            return try await client.cancel(id)
+            do {
+                if !yes { for line in try await client.show(id).page(advice: nil) { session.output.remark(line) } }
+                try Confirmation.ask("Cancel this payment?", isGiven: yes, in: session)
+                return try await client.cancel(id)
+            } catch let refusal as SignerRefusal where refusal.reason == SignerError.Cause.unknownPayment.rawValue {
+                throw CommandFailure.failed("\(refusal.sentence) Nothing was cancelled.", hint: refusal.fields.hint)
+            }
         }
         try json ? session.output.json(payment.json.line) : session.output.lines(["\(id.quoted) \(payment.words)"])
         if payment.awaitsLog { session.output.remark(ListCancellation.unloggedWords) }
