@@ -72,7 +72,7 @@ struct ReviewTests {
         #expect(try payment("rejected", in: records).review.rejection(ofNote: "March") != nil)
         #expect(try payment("overwritten", in: records).review.rejection(ofNote: "March") != nil)
         #expect(try payment("waiting", in: records).review.needsInbox)
-        #expect(try payment("refused", in: records).review == Review())
+        #expect(try !payment("refused", in: records).review.requiresApprovals)
     }
 
     @Test("a journal of version 23 opens with its reviews and fees")

@@ -47,6 +47,9 @@ extension Engine {
             // The log knows a payment only by its ID.
             let status: StoredStop.Status = payment.id == nil ? .logged : .wished
             payment.review.add(stop: StoredStop(.cancel, of: payment.effect, status: status))
+            if payment.isOutdated, let terms = payment.review.corrections.last {
+                payment.review.add(stop: StoredStop(kind: .cancel, terms: terms, status: status))
+            }
         }
         schedule.forget(key)
     }
@@ -134,22 +137,26 @@ extension Engine {
     /// `cancelled` leads people to pay again, so a nonce that no log explains must be settled first. A node that is
     /// down holds up only an attempt whose signature could be in a missing part of the log.
     private mutating func hasComparedNonces() throws(SignerError) -> Bool {
-        guard Family.slots.canBeTakenByOthers else { return true }
-        let unsent = book.unlogged.sorted().compactMap { book[$0] }.filter { payment in
-            if case .cancelled = payment.phase { payment.awaitsLog } else { false }
-        }
-        guard !unsent.isEmpty else { return true }
-        let doubtful = standing.hasWholeLog ? [] : unsent.flatMap { $0.attempts }.filter { $0.status == .open }
+        guard Family.slots.canBeTakenByOthers, !unreportedCancellations.isEmpty else { return true }
         do throws(SignerError) {
             guard let quote = try quote(for: nil) else { return false }
-            for attempt in doubtful where book.hasAttempt(.open, in: attempt.slot) {
-                try family.requireUnused(attempt.slot, by: quote, in: book)
-            }
+            for slot in doubtfulSlots { try family.requireUnused(slot, by: quote, in: book) }
         } catch {
-            guard doubtful.isEmpty else { throw error }
+            guard doubtfulSlots.isEmpty else { throw error }
         }
-        try family.requireMatchingChain(forID: true)
+        // The quote can have made an outcome unknown.
+        if !unreportedCancellations.isEmpty { try family.requireMatchingChain(forID: true) }
         return true
+    }
+
+    /// The payments that are `cancelled` as soon as the audit log has that.
+    private var unreportedCancellations: [Payment<Family>] {
+        book.unlogged.sorted().compactMap { book[$0] }.filter { $0.isStopped && $0.state.name == .waiting }
+    }
+
+    private var doubtfulSlots: [Slot] {
+        guard !standing.hasWholeLog else { return [] }
+        return unreportedCancellations.flatMap { $0.attempts }.filter { $0.status == .open }.map { $0.slot }
     }
 
     mutating func loggingEnded(_ result: Result<String?, SignerError>) throws(SignerError) {
@@ -214,8 +221,13 @@ extension Engine {
     mutating func apply(stopsOf logged: Review, to old: Payment<Family>) {
         var payment = old
         let isRejected = logged.stops.contains { $0.kind == .reject && !old.review.has($0) }
+        let isCancelled = logged.stops.contains { $0.kind == .cancel && !old.review.has($0) }
         payment.review.merge(stopsOf: logged)
         guard payment.review != old.review else { return }
+        // An ID that this journal had accepted by then is the same payment, whatever terms the other one had for it.
+        if isCancelled, payment.caller != nil, !payment.isStopped {
+            payment.review.add(stop: StoredStop(.cancel, of: payment.effect, status: .logged))
+        }
         if isRejected { payment.takeLoggedRejection() }
         if case .waiting = payment.phase, let conflict = payment.review.conflict(withEffect: payment.effect) {
             payment.phase = .waiting(Refusal(conflict, after: nil), continues: false)

@@ -142,7 +142,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
             unapproved.remove(transaction)
             return
         }
-        let isHeld = stops.contains { $0.paymentID == id && [.hold, .correct].contains($0.kind) }
+        let isHeld = stops.contains { $0.paymentID == id && [.hold, .correct, .cancel].contains($0.kind) }
         if isHeld || people?.barred.contains(id) == true, !hasSigned(id) { unapproved.insert(transaction) }
     }
 

@@ -20,8 +20,8 @@ final class StopStory<World: SimulatedWorld> {
     private let people = SimulatedPeople()
     private var dice: Dice
     private var corrected: Set<String> = []
-    /// The IDs that a signer has reported as cancelled and final.
-    private var cancelled: Set<String> = []
+    /// The effects that a signer has reported as cancelled and final, by ID. Others need approvals.
+    private var cancelled: [String: Set<[UInt8]>] = [:]
     private(set) var seen: Set<String> = []
 
     var gateway: SimulatedGateway<World> { signers[0].gateway }
@@ -117,7 +117,7 @@ final class StopStory<World: SimulatedWorld> {
         guard let engine = simulation.signer.engine else { return }
         let rows: [JournalEntry<UnreadChain>] = try simulation.signer.records.entries("WHERE state = 'cancelled'")
         for payment in rows.map(\.payment) where payment.isReportedAsFinal(whileRestored: engine.isRestored) {
-            if let id = payment.id { cancelled.insert(id) }
+            if let id = payment.id { cancelled[id, default: []].insert(payment.effect) }
         }
     }
 
@@ -128,7 +128,9 @@ final class StopStory<World: SimulatedWorld> {
         {
             guard let id = transaction.paymentID else { continue }
             guard paid.insert(id).inserted else { throw Violation(description: "\(id) was paid twice") }
-            guard !cancelled.contains(id) else { throw Violation(description: "\(id) was cancelled, and is mined") }
+            guard cancelled[id]?.contains(World.transfer(of: transaction.amount).effect) != true else {
+                throw Violation(description: "\(id) was cancelled, and is mined")
+            }
             guard !gateway.unapproved.contains(transaction.id) else {
                 throw Violation(description: "\(id) was stopped, and is mined without new approvals")
             }
