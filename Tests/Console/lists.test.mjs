@@ -14,8 +14,8 @@ const hash = (...parts) => createHash("sha256").update(Buffer.concat(parts.map((
 const words = (money) => `${page.wholeUnitsOf(money)} ${money.symbol}`;
 const many = (count) => Array.from({ length: count }, (_, number) => ({ id: `row-${number}` }));
 
-function served({ text: name = "token", id, replace = ["", ""], fields, ...entry }) {
-  const text = JSON.stringify({ ...recorded.approvals[name], payment_id: id, ...fields }).replaceAll(...replace);
+function served({ text: name = "token", id, note, replace = ["", ""], fields, ...entry }) {
+  const text = JSON.stringify({ ...recorded.approvals[name], payment_id: id, note, ...fields }).replaceAll(...replace);
   return { text, request: hash(text).toString("hex").slice(0, 32), state: "waiting", list: "May", ...entry };
 }
 

@@ -149,6 +149,7 @@ extension InboxList.Exception {
     fileprivate var noticeWords: String {
         switch self {
         case .lookAlike: "pays a LOOK-ALIKE of a known address"
+        case .doubt: "pays a doubtful recipient"
         case .notPlain: "isn't a plain payment"
         case .repeatedID: "is in the inbox more than once"
         case .rejectedBefore: "was rejected before"

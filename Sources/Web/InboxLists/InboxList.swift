@@ -15,6 +15,8 @@ package struct InboxList: Sendable {
     /// Why a waiting request must be approved by itself.
     package enum Exception: Sendable {
         case lookAlike
+        /// Its signer holds it for a removed recipient, or for a look-alike that the rules can't show.
+        case doubt
         case notPlain
         /// Another request of this caller has its payment ID, and could be paid too.
         case repeatedID
@@ -75,7 +77,9 @@ package struct InboxList: Sendable {
             }
             let ofPayment = entry.text.paymentID.flatMap { states[[entry.text.caller, $0]] } ?? []
             let mayBePaid = ofPayment.contains(.approved) || ofPayment.contains(.signed)
-            if ofPayment.contains(.rejected) {
+            if entry.highlights.contains(where: { $0.kind == .doubt }) {
+                exceptions.append((entry, .doubt))
+            } else if ofPayment.contains(.rejected) {
                 exceptions.append((entry, .rejectedBefore))
             } else if ofPayment.count(where: { $0 == .waiting }) > 1 || mayBePaid && entry.warning == nil {
                 exceptions.append((entry, .repeatedID))

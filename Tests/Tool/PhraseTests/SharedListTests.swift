@@ -14,6 +14,7 @@ struct SharedListTests {
     private struct Row: Decodable {
         let text: String
         var id: String?
+        var note: String?
         var replace: [String]?
         var warning: String?
         var reads: String?
@@ -55,6 +56,7 @@ struct SharedListTests {
         (text.quorumKey, text.hash) = (zeros, zeros)
         (text.caller, text.rule, text.needed, text.validUntil) = ("payouts", "large", 2, 1)
         text.paymentID = row.id
+        text.note = row.note
         text.summary = lines.summary.map(line)
         text.details = lines.details.map(line)
         var written = String(decoding: text.bytes, as: UTF8.self)

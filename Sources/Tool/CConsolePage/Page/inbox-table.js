@@ -6,7 +6,7 @@
 const INBOX_COLUMNS = ["", "Request", "Caller’s reference", "Caller", "Status", "Received"];
 const INBOX_ROWS = 128;
 const EXCEPTION_BADGES = {
-  lookAlike: "Look-alike", notPlain: "Not a plain payment", repeatedID: "Repeated ID",
+  lookAlike: "Look-alike", doubt: "Check the recipient", notPlain: "Not a plain payment", repeatedID: "Repeated ID",
   rejectedBefore: "Rejected before",
 };
 

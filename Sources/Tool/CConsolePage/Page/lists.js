@@ -9,7 +9,7 @@
 /**
  * @typedef {ReturnType<typeof readProgress> & {approval: any, payment: PlainPayment | null}} InboxEntry
  * @typedef {InboxEntry & {payment: PlainPayment}} ListRow
- * @typedef {InboxEntry & {exception: "lookAlike" | "notPlain" | "repeatedID" | "rejectedBefore"}} ListException
+ * @typedef {InboxEntry & {exception: keyof typeof EXCEPTION_BADGES}} ListException
  * @typedef {Awaited<ReturnType<typeof readList>>} InboxList
  */
 
@@ -56,6 +56,8 @@ async function readList(entries, byID) {
     const wasApproved = states.includes("approved") || states.includes("signed");
     if (!payment) {
       exceptions.push({ ...entry, exception: textOf(approval.summary, SUMMARY.lookAlike) ? "lookAlike" : "notPlain" });
+    } else if (highlightsOf(entry).some(({ kind }) => kind === "doubt")) {
+      exceptions.push({ ...entry, exception: "doubt" });
     } else if (states.includes("rejected")) {
       exceptions.push({ ...entry, exception: "rejectedBefore" });
     } else if (states.filter((state) => state === "waiting").length > 1 || (wasApproved && !entry.warning)) {

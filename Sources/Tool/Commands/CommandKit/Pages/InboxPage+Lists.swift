@@ -78,6 +78,7 @@ extension InboxPage {
             let words =
                 switch cause {
                 case .lookAlike: "LOOK-ALIKE recipient"
+                case .doubt: "check its recipient"
                 case .notPlain: "not a plain payment"
                 case .repeatedID: "its payment ID appears TWICE"
                 case .rejectedBefore: "REJECTED before"
