@@ -193,8 +193,11 @@ extension Engine {
     mutating func noteUnloggedStops(after error: SignerError) {
         guard !book.unlogged.isEmpty else { return }
         stopWatch.end(hasFailed: true, at: now)
-        for key in book.unlogged where book[key]?.awaitsLog == true && book[key]?.review.logObstacle != error.sentence {
-            book.update(key) { $0.review.logObstacle = error.sentence }
+        for key in book.unlogged {
+            guard var review = book[key]?.review, review.awaitsLog else { continue }
+            review.logObstacle = error.sentence
+            // Most tries end as the one before, and need no write.
+            if review != book[key]?.review { book.update(key) { $0.review = review } }
         }
     }
 

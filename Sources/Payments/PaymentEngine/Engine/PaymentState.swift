@@ -113,7 +113,7 @@ extension Payment {
             let isLive = attempts.contains { $0.status.isWatched && ($0.id != nil || $0.expires) }
             if isLive { return stateWhileCancelling }
             if !awaitsLog { return .withdrawn(explanation: explanation) }
-            return .waiting(Refusal(explanation: "The payment is being cancelled."), continues: false)
+            return .waiting(Refusal(explanation: "The signer will never sign it."), continues: false)
         case .sending(let sending):
             guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
             if other.result == .cancellation { return .cancelled(by: other) }

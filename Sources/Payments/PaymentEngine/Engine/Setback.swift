@@ -290,7 +290,7 @@ extension Payment {
                 + "another payment needs its own ID" + retry
         }
         guard StateName.open.contains(state.name) else {
-            return "a corrected or additional payment needs a new ID" + retry
+            return "a corrected or additional payment needs a new ID" + (state.name == .mined ? retry : "")
         }
         return
             "to correct it, cancel it first, and use a new ID once it's cancelled; another payment needs a new ID too"
