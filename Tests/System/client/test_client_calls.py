@@ -20,6 +20,7 @@ CALLS = {
     "budgets": ([], {}),
     "call": (["/derive-account"], {"chain": "bitcoin"}),
     "cancel": (["a"], {}),
+    "cancel_list": ([], {"list": "May", "payments": [{"id": "a", "to": "Acme", "amount": "1 USDC"}]}),
     "check": ([], TERMS),
     "deposit_address": (["42"], {"chain": "tron", "type": "customer"}),
     "events": ([], {"after": "1", "limit": 5}),

@@ -67,7 +67,7 @@ def test_every_call_of_the_python_client_is_described(document, payer, front):
     for call in (signer.address, signer.senders, signer.budgets, signer.balances, lambda: signer.check(**terms),
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
                  lambda: signer.cancel("a"), lambda: signer.payments(state="sent", before=9, limit=1),
-                 lambda: signer.cancel_list("May", payments=[TERMS]),
+                 lambda: signer.cancel_list(list="May", payments=[TERMS]),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()

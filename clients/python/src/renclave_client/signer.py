@@ -172,7 +172,7 @@ class Signer:
         return Payment.read(self._connection.call(f"payments/{_escaped(id)}/cancel", {}))
 
     def cancel_list(
-        self, name: str | None = None, *, payments: Iterable[Mapping[str, str]] = (), sender: str | None = None
+        self, *, list: str | None = None, payments: Iterable[Mapping[str, str]] = (), sender: str | None = None
     ) -> list[CancelledRow]:
         """Cancel the unsigned payments of the list with this name, and those in `payments`.
 
@@ -180,7 +180,7 @@ class Signer:
         Their results come first. Only the outcome `cancelled` is final, so repeat the call for the others.
         """
         rows = [dict(each) for each in payments]
-        body = {"list": name, "payments": rows, "from": self._sender(sender, rows[0].get("chain") if rows else None)}
+        body = {"list": list, "payments": rows, "from": self._sender(sender, rows[0].get("chain") if rows else None)}
         return [CancelledRow.read(each) for each in self._connection.call("lists/cancel", body)["payments"]]
 
     def wait(self, id: str, *, confirmations: int = 1, final: bool = False, timeout: float = 300) -> Payment:
