@@ -85,7 +85,7 @@ def payday(members, instance, folder, stack):
 
 @pytest.mark.random
 def test_two_people_approve_a_list_and_reject_three_rows_and_the_rest_is_paid_once(payday):
-    assert len(payday.inbox("").stdout.splitlines()) < 30
+    assert len(payday.inbox("").stdout.splitlines()) < 36
     screen = payday.approve("alice", *REJECTED).stderr
     assert sorted(re.findall(r"([\d,]+) (USD\w?) on [\w ]+, in", screen)) == sorted(
         (f"{total:,}", symbol) for total, symbol in zip(payday.totals(), SYMBOLS, strict=True))

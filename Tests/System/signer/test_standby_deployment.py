@@ -191,7 +191,7 @@ def test_an_id_is_paid_once_through_the_balancer_although_the_sender_dies(deploy
 
     def pay(identifier):
         return deployment.client.result("eth_sendTransaction", {
-            "from": address, "to": node.eth.accounts[1], "value": "0x1", "payment_id": identifier})
+            "from": address, "to": node.eth.accounts[1], "value": "0x1", "payment_id": f"{identifier} {address}"})
 
     first = pay("first")
     deployment.signers.kill(sender)
