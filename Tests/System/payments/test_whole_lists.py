@@ -275,6 +275,16 @@ def test_a_mistyped_id_cancels_nothing_and_a_single_payment_is_corrected_only_on
     payer.until("it is paid", lambda: payer.paid() == [ETHER // 5])
 
 
+def test_a_row_that_is_corrected_alone_is_still_cancelled_with_its_list(clerk):
+    payer = clerk.payer
+    clerk.write([200, 300])
+    clerk.send()
+    clerk.run(f"send 4 ETH --to Ann --id 'row 300' --correct --yes --timeout 0 --signer {payer.signer.url}", 1)
+    clerk.write([200])
+    clerk.send("--cancel", 0)
+    assert (payer.payment("row 300")["state"], payer.payment("row 300")["amount"]) == ("cancelled", "4 ETH")
+
+
 def test_a_row_that_its_file_has_lost_is_named_and_held_until_it_is_sent_again(clerk):
     payer = clerk.payer
     clerk.write([60, 70])

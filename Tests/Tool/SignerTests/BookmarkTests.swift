@@ -80,6 +80,17 @@ struct BookmarkTests {
         #expect(try follower.read(archiving) == [nil, nil])
     }
 
+    @Test("vouching for one gap keeps an older one that no one has seen")
+    func olderGap() throws {
+        let follower = try Follower()
+        let newer = LogGap.end(run: "cd", lastTime: 1)
+        try follower.read()
+        try follower.read { $0.gaps = [gap] }
+        try follower.read(accepting: .named([newer.id])) { $0.gaps = [newer] }
+        let stored = try follower.records.bookmarks(of: [follower.evm], caller: "payouts")
+        #expect(stored.map(\.bookmark.gaps) == [[gap]])
+    }
+
     @Test("an address stays in doubt after the journal's mark has ended for another")
     func partOfRestore() throws {
         let follower = try Follower()
