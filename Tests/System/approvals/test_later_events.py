@@ -136,7 +136,7 @@ def test_an_entry_without_a_stamp_is_stale_until_its_caller_asks_again(own_offic
     office.instance.start("gateway")
     office.instance.wait()
     assert office.inbox[waiting]["state"] == "stale"
-    assert office.inbox[office.ask(request)] == entry
+    assert office.inbox[office.ask(request)] == entry | {"recipient_history": "never_paid"}
 
 
 def test_the_entries_of_a_stolen_key_are_stale_once_it_is_replaced(own_office):
