@@ -11,8 +11,9 @@ from payer import ANN
 TERMS = {"id": "a", "to": "Acme", "amount": "1 USDC", "note": "März", "chain": "base", "list": "May"}
 MINED = {"state": "mined", "final": True, "chain_id": "1", "from": "A", "confirmations": 2}
 ANY_RESPONSE = MINED | {
-    "address": "A", "jsonrpc": "2.0", "result": ["A"], "payments": [MINED | TERMS], "totals": [], "budgets": [],
-    "balances": [], "events": [{"id": "2", "type": "payment.mined", "timestamp": "", "data": MINED}]}
+    "address": "A", "jsonrpc": "2.0", "result": ["A"], "totals": [], "budgets": [], "balances": [],
+    "payments": [MINED | TERMS | {"outcome": "too_late"}],
+    "events": [{"id": "2", "type": "payment.mined", "timestamp": "", "data": MINED}]}
 # Each call's arguments and options, as Python names them.
 CALLS = {
     "address": (["solana"], {"path": "m/1"}),
