@@ -63,7 +63,7 @@ def test_a_list_shows_what_is_new_and_then_that_it_is_paid(browser, own_office, 
         office.inbox.approve(office.ask(row), office.dora)
     identifier = hashlib.sha256(b"renclave/list-name/v1\0payouts\0June").hexdigest()[:32]
     shown = office.trial.run(office.instance.url, "renclave inbox").stdout
-    assert re.search(r"CORRECTED +7 ETH", shown) and re.search(r"Never paid +9 ETH", shown), shown
+    assert re.search(r"CORRECTED +7 ETH", shown) and re.search(r"Never paid +24 ETH", shown), shown
 
     with browser.phone():
         browser.open(console.url)

@@ -95,14 +95,11 @@ extension InboxPage {
             let names = entry.signatures.map(\.name).joined(separator: ", ")
             return "\(entry.count()) of \(entry.text.needed)" + (names.isEmpty ? "" : ": \(names)")
         }
-        let largest = group.largest(Self.largestForEachAsset).map { recipient, total in
-            "\(total.words) to \(recipient)" + (total.count == 1 ? "" : ", in \(total.count.payments)")
-        }
         var rows = Self.rows("Rule", Self.tally(entries.map(\.text.rule)))
         rows += Self.rows("From", Self.tally(group.rows.map(\.payment.sender)), atMost: .max)
         rows += Self.rows("Approvals", Self.tally(progress))
         rows += Self.rows("Over budget", Self.tally(entries.compactMap(\.because?.budget), of: entries.count))
-        rows += Self.rows("Largest", largest, atMost: .max)
+        rows += Self.rows("Largest", Self.largest(in: group), atMost: .max)
         let strangers = group.toStrangers
         let unnamed = strangers.rows.isEmpty ? "all named" : "\(strangers.recipientCount) UNNAMED".withThousands
         rows.append(("Recipients", "\(group.recipientCount)".withThousands + " (\(unnamed) in the rules)"))
@@ -118,13 +115,23 @@ extension InboxPage {
         add(heading, rows)
     }
 
+    private static func largest(in group: PaymentGroup) -> [String] {
+        group.largest(largestForEachAsset).map { recipient, total in
+            "\(total.words) to \(recipient)" + (total.count == 1 ? "" : ", in \(total.count.payments)")
+        }
+    }
+
     /// No corrected or doubtful row is ever left out. Its note has the old terms or the doubt.
     private static func highlights(in group: PaymentGroup) -> [Statement] {
         Highlight.Kind.allCases.reversed().flatMap { kind -> [Statement] in
-            let found = group.highlighted(kind).rows.map(\.entry)
+            let marked = group.highlighted(kind)
+            let found = marked.rows.map(\.entry)
             switch kind {
             case .corrected, .doubt: return rows(kind.label, found.map(line), atMost: .max)
-            case .newRecipient: return rows(kind.label, found.map(line))
+            case .newRecipient:
+                let rest = marked.recipientCount - Set(marked.largest(largestForEachAsset).map(\.recipient)).count
+                let more = rest > 0 ? ["and " + "\(rest) more".withThousands] : []
+                return rows(kind.label, largest(in: marked) + more, atMost: .max)
             case .uncheckedRecipient, .askedAgain:
                 let words = found.flatMap(\.highlights).filter { $0.kind == kind }.map(\.words)
                 return rows(kind.label, tally(words, of: group.rows.count))
