@@ -116,6 +116,10 @@ final class StopStory<World: SimulatedWorld> {
     private func noteReports(of simulation: Simulation<World>) throws {
         guard let engine = simulation.signer.engine else { return }
         let rows: [JournalEntry<UnreadChain>] = try simulation.signer.records.entries("WHERE state = 'cancelled'")
+        let logged = Set(gateway.stops.filter { $0.kind == .cancel }.map(\.paymentID))
+        for id in rows.compactMap(\.payment.id) where !logged.contains(id) {
+            throw Violation(description: "\(id) is reported as cancelled before the audit log has that")
+        }
         for payment in rows.map(\.payment) where payment.isReportedAsFinal(whileRestored: engine.isRestored) {
             if let id = payment.id { cancelled[id, default: []].insert(payment.effect) }
         }
