@@ -78,8 +78,6 @@ extension Payment {
         payment.phase = .waiting(nil, continues: false)
         payment.review.doubt = nil
         payment = payment.accepting(order)
-        // A row that is corrected alone stays in its list.
-        payment.summary.list = summary.list
         payment.replaceTerms(by: order.effect, order.transfer, order.summary)
         if !payment.review.isCorrected(to: order.effect) {
             payment.review.add(stop: StoredStop(.correct, of: order.effect))

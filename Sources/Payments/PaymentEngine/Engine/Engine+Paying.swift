@@ -291,8 +291,9 @@ extension Payment {
         if !isInInbox { payment.note = order.note }
         if order.continues {
             payment.summary = order.summary
-            // The inbox keeps a request in the list that it has entered with.
-            if isInInbox { payment.summary.list = summary.list }
+            // The inbox keeps a request in the list that it has entered with. A row that is sent alone stays in its
+            // list, or cancelling the list would miss it.
+            if isInInbox || order.summary.list == nil { payment.summary.list = summary.list }
         }
         payment.transfer = order.transfer
         switch phase {
