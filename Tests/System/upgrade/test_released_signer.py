@@ -19,17 +19,17 @@ def new_payer(trial, folder, stack, database=None):
     return payer
 
 
-@pytest.mark.parametrize("released_part", ["signer", "tool"])
-def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, released_part):
-    def release_of(part):
-        return old() if part == released_part else contextlib.nullcontext()
-
+@pytest.mark.parametrize("signer", ["released", "new"])
+def test_a_released_tool_pays_a_list_once_and_a_new_one_needs_a_new_signer(trial, folder, stack, old, signer):
     payer = new_payer(trial, folder, stack)
-    with release_of("signer"):
+    with old() if signer == "released" else contextlib.nullcontext():
         payer.start()
     (trial.folder / "list.csv").write_text("id,to,amount\nsmall,Ann,0.5 ETH\nlarge,Ben,2 ETH\n")
     send = f"renclave send --file list.csv --signer {payer.signer.url} --yes"
-    with release_of("tool"):
+    if signer == "released":
+        refusal = trial.run(payer.gateway.url, send, 1).stderr
+        assert "upgrade" in refusal.lower() and not payer.gateway.signed
+    with old():
         trial.run(payer.gateway.url, f"{send} --timeout 1 || true")
         payer.office.approve(payer.payment("large")["request"])
         payer.is_broadcast("large")
