@@ -68,7 +68,15 @@ struct ServiceRoutes: RouteGroup {
             object.write(keys.version, Version.product)
             object.write(keys.uptime, uptime)
             object.write(keys.isUnprotected, isUnprotected ? true : nil)
+            object.write(keys.isAuditUnavailable, isAuditUnavailable(for: info) ? true : nil)
         }
+    }
+
+    /// Only a development enclave signs without an audit log.
+    private func isAuditUnavailable(for info: EnclaveInfo?) -> Bool {
+        guard let installation else { return false }
+        guard let audit = installation.audit else { return info?.mode == .production }
+        return !audit.isWritable
     }
 
     private func livez() -> Answer {

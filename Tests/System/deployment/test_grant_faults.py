@@ -35,6 +35,7 @@ def test_a_gateway_that_restarts_gives_no_grant_to_a_peer_with_a_full_disk(trial
     holder, full = fleet.instances
     fill_disk(full)
     fleet.members.caller(full).refuses("audit_unavailable", "/sign", **payment(chainId=5))
+    assert json.loads(trial.run(full.url, "renclave status --json").stdout)["obstacle"] == "audit_log"
     holder.restart("gateway")
     assert [custody(holder), custody(full)] == ["held", "none"]
     fleet.members.caller(holder).call("/sign", **ether(1, 0))

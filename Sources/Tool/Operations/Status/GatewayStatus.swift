@@ -143,6 +143,8 @@ package struct HealthReport: Sendable {
     package let version: String
     package let uptimeSeconds: Int64?
     package let isUnprotected: Bool
+    /// Whether the gateway can't record a signature. `/readyz` says so only with `READY_STATE=ReadyToSign`.
+    let isAuditUnavailable: Bool
 
     /// - Returns: nil if the answer has a different format.
     init?(_ answer: GatewayAnswer) {
@@ -153,6 +155,7 @@ package struct HealthReport: Sendable {
             version = try body[keys.version]
             uptimeSeconds = try body[keys.uptime.optional]
             isUnprotected = try body[keys.isUnprotected] ?? false
+            isAuditUnavailable = try body[keys.isAuditUnavailable] ?? false
         } catch {
             return nil
         }

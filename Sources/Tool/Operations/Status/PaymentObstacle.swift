@@ -19,6 +19,8 @@ package enum PaymentObstacle: Sendable {
     /// With the server's own words.
     case server(String)
     case frozen
+    /// The gateway can't write one.
+    case auditLog
     case noRules
     case expiredRules
     /// With the servers that don't respond, one of which may still have it.
@@ -56,6 +58,7 @@ package enum PaymentObstacle: Sendable {
         guard let enclave = status.enclave else { return .gateway }
         if enclave.freeze != nil { return .frozen }
         if enclave.key == nil, enclave.state != Phase.applicationReady.rawValue { return .locked }
+        if status.health.isAuditUnavailable { return .auditLog }
         if enclave.hasExpiredRules { return .expiredRules }
         if enclave.lacksRules { return .noRules }
         if let cause = enclave.machine?.obstacle { return .server(cause.message) }
@@ -71,6 +74,7 @@ package enum PaymentObstacle: Sendable {
         case .locked: "locked"
         case .server: "server"
         case .frozen: "frozen"
+        case .auditLog: "audit_log"
         case .noRules: "no_rules"
         case .expiredRules: "expired_rules"
         case .noGrant: "no_grant"
@@ -86,6 +90,7 @@ package enum PaymentObstacle: Sendable {
         case .locked: "The enclave has no quorum key."
         case .server(let cause): cause.visible(within: 400)
         case .frozen: "Signing is frozen."
+        case .auditLog: "The gateway can't write the audit log, so nothing can be signed."
         case .noRules: "The enclave has no rules."
         case .expiredRules: "The rules have expired."
         case .noGrant: "No running enclave may spend the budgets."
@@ -99,6 +104,7 @@ package enum PaymentObstacle: Sendable {
     package var firstStep: String? {
         switch self {
         case .gateway, .locked, .server, .frozen, .noRules, .expiredRules: return nil
+        case .auditLog: return "To find the cause, have the administrator run: sudo renclave doctor"
         case .noGrant(let keeper?, _): return "Bring the grant back: \(keeper.words)."
         case .noGrant(nil, let silent):
             guard !silent.isEmpty else { return nil }

@@ -27,6 +27,9 @@ package enum Service {
         package let isUnprotected = Field(
             "unprotected", Truth().optional,
             "`true` if the gateway listens on a non-loopback address without tokens or client certificates.")
+        package let isAuditUnavailable = Field(
+            "audit_unavailable", Truth().optional,
+            "`true` if the audit log cannot be written, or `AUDIT_FILE` is not set in production.")
     }
 
     /// `GET /livez`.

@@ -96,6 +96,18 @@ struct StatusCommandTests {
         }
     }
 
+    @Test("an audit log that can't be written is named, even if /readyz succeeds")
+    func unwritableLog() async throws {
+        var answers = Answer.ready
+        answers["/health"] = StubGateway.json(200, String(Answer.health.dropLast()) + #","audit_unavailable":true}"#)
+        try await StubGateway.with(answers) { _, url in
+            let page = await RecordedSession.run(["status", "--url", url])
+            #expect(page.output.contains("Ready        no\n             The gateway can't write the audit log"))
+            let json = await RecordedSession.run(["status", "--json", "--url", url])
+            #expect(json.output.hasSuffix(#""obstacle":"audit_log"}"# + "\n"))
+        }
+    }
+
     @Test("a path prefix in the address is used for every request")
     func prefix() async throws {
         let answers = Dictionary(uniqueKeysWithValues: Answer.ready.map { ("/fleet/one" + $0.key, $0.value) })
