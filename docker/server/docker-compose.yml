@@ -7,7 +7,7 @@
 # Put the variables into the file .env in this folder, and run "docker-compose up -d" here:
 #
 #   MACHINE_NAME                    the name that members see; used only at the first start
-#   AUTO_UNLOCK                     true stores the quorum key too; choose it before the ceremony
+#   AUTO_UNLOCK                     only for tests: true stores the quorum key too, so any snapshot can sign
 #   PUBLISH_ADDRESS, PUBLISH_PORT   by default 127.0.0.1 and 3000
 #
 # The script "renclave" in this folder then runs the administrator's commands, such as "server init".

@@ -144,7 +144,8 @@ def test_the_schema_refuses(name):
 
 @pytest.mark.parametrize(("values", "cure"), [
     ({"audit": {"enabled": False}}, "set audit.enabled=true"), ({"tokens": "none"}, "set tokens=create"),
-    (SETS["private root"], "remove developmentRoot"), ({"server": None}, "not --reuse-values")])
+    (SETS["private root"], "remove developmentRoot"), ({"server": None}, "not --reuse-values"),
+    ({"server": {"autoUnlock": True}}, "server.insecureTest=true")])
 def test_the_server_level_is_refused_with_values_that_do_not_fit_it(values, cure):
     with pytest.raises(ChartError, match=cure):
         render(SERVER | values)

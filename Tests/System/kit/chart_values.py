@@ -15,7 +15,8 @@ SETS = {
     "tokens of the operator": {"tokens": "existing"},
     "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
     "servers": SERVER,
-    "one server that unlocks itself": SERVER | {"replicas": 1, "server": {"autoUnlock": True, "storageClass": "local"}},
+    "one server that unlocks itself": SERVER | {
+        "replicas": 1, "server": {"autoUnlock": True, "insecureTest": True, "storageClass": "local"}},
     "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
     "anywhere": {"antiAffinity": "none", "topologySpread": {"enabled": False}},
     "no network policy": {"networkPolicy": {"enabled": False}, "podDisruptionBudget": {"enabled": False}},

@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """The life of a server, with the commands of docs/start/production.md as they stand there. "make test-server" runs it.
 
+The administrator adds --auto-unlock, which only a test with a TPM can take through power cuts.
 The TPM stays locked for 1000 seconds. RENCLAVE_SKIP_TPM_WAIT=1 leaves that wait out.
 """
 
@@ -63,6 +64,7 @@ class Company(Readers):
         super().__init__(
             folder, ["start/production", "operating/archiving", "operating/server-recovery", "operating/upgrade"])
         self.guest, self._began = guest, time.monotonic()
+        self.placeholders["vault1.example.com --member"] = "vault1.example.com --auto-unlock --member"
 
     def say(self, line):
         print(f"{time.monotonic() - self._began:5.0f} s  {line}", flush=True)

@@ -3,23 +3,29 @@
 """With compose, the administrator types the same commands as with the packages."""
 
 import json
+import re
 
 import pytest
 from compose_installation import COMPOSE_COMMAND, ComposeInstallation
+from eth_account import Account
+from imported_keys import SECRET
 from installation import ADMINISTRATOR, ROOT_ENVIRONMENT
-from instances import MEMBER_ENVIRONMENT, another_build, ask, find_executables, wait_until
+from instances import MEMBER_ENVIRONMENT, ROOT, another_build, ask, find_executables, wait_until
 from needs import find_tool, lacks_tool
 from readers import Readers
 from terminal import converse
 
 pytestmark = pytest.mark.usefixtures("real_words")
 
+GUIDE = (ROOT / "docs/operating/containers.md").read_text()
+UNLOCKS_ITSELF = "--no-tpm --auto-unlock --insecure-test"
+
 
 class Company(Readers):
     def __init__(self, folder, server):
         super().__init__(folder, ["start/production", "operating/upgrade"])
         self.server = server
-        self.placeholders["vault1.example.com"] = f"127.0.0.1:{server.port} --no-tpm"
+        self.placeholders["vault1.example.com"] = f"127.0.0.1:{server.port}"
 
     def home(self, name):
         return self.server.home if name == "administrator" else super().home(name)
@@ -38,25 +44,41 @@ class Company(Readers):
 
 
 @pytest.fixture
-def server(folder, stack):
+def start(folder, stack):
     if not find_tool("bwrap"):
         lacks_tool("bwrap is missing")
-    server = ComposeInstallation("vault1", folder, auto_unlock=True)
-    stack.callback(server.compose, "stop")
-    server.compose("up -d")
-    return server
+
+    def start(auto_unlock):
+        server = ComposeInstallation("vault1", folder, auto_unlock)
+        stack.callback(server.compose, "stop")
+        server.compose("up -d")
+        return server
+
+    return start
 
 
-def test_people_who_get_only_invitations_create_a_key_and_upgrade_by_pasting_the_hints(server, folder):
+@pytest.fixture
+def server(start):
+    return start(auto_unlock=True)
+
+
+def test_people_who_get_only_invitations_create_a_key_and_upgrade_by_pasting_the_hints(start, folder):
+    server = start(auto_unlock="AUTO_UNLOCK=true" in GUIDE)
     company = Company(folder, server)
-    company.type("administrator", company.take("server init")[1].splitlines()[-1])
-    company.invite("alice", "bob", "carol")
+    company.type("administrator", re.search("^sudo renclave server init .*", GUIDE, re.MULTILINE)[0])
+    company.invite("alice", "bob", "carol", "payouts")
     company.follow("renclave join")
     assert "Not compared" not in company.paste_hint("ceremony start treasury --need 2 --machine")
     company.follow("renclave approve")
     company.follow("renclave unlock")
+    company.type("carol", "renclave status --words")
+    keystore = Account.encrypt(SECRET, "the long passphrase of payouts", iterations=2**12)
+    (company.home("payouts") / "keystore.json").write_text(json.dumps(keystore))
+    company.follow("wallet import")
+    company.follow("rules new")
+    company.follow("inbox approve")
     before = server.information()
-    report = json.loads(server.run("renclave doctor --quorum treasury.quorum --json 2>/dev/null || true"))
+    report = json.loads(server.run("renclave doctor --quorum treasury.quorum --json 2>/run/doctor.log"))
     checks = {check["name"]: check for check in report["checks"]}
     assert [checks[name]["result"] for name in ("level", "tls", "tokens", "audit", "state")] == ["ok"] * 5, checks
     assert "only be checked on the enclave's machine" not in checks["swap"]["finding"]
@@ -66,7 +88,9 @@ def test_people_who_get_only_invitations_create_a_key_and_upgrade_by_pasting_the
     company.follow("renclave approve")
     company.paste_hint(f"sudo {COMPOSE_COMMAND} up -d")
     wait_until("the server responds", lambda: server.get("/enclave/info", server.invitation("root"))[0] == 200, 0.1)
-    wait_until("it unlocks itself", lambda: server.information().get("key_check") == before["key_check"], 0.1)
+    for name in "alice", "bob":
+        company.type(name, "renclave unlock")
+    assert server.information()["key_check"] == before["key_check"]
     assert server.information()["application_hash"] != before["application_hash"]
 
 
@@ -74,7 +98,7 @@ def test_init_keeps_the_enclave_and_earlier_tokens_and_invitations_can_be_renewe
     wait_until("it serves without TLS", lambda: ask(server.port, "GET", "/health")[0] == 200, 0.1)
     first = server.run("cat /etc/renclave/token").strip()
     enclave = json.loads(ask(server.port, "GET", "/enclave/info", None, {"Authorization": f"Bearer {first}"})[2])
-    server.init("--no-tpm --auto-unlock --caller payouts")
+    server.init(f"{UNLOCKS_ITSELF} --caller payouts")
     server.run(server.health_check)
     assert server.information()["enclave_id"] == enclave["enclave_id"]
     assert server.get("/info", server.invitation("root") | {"token": first})[0] == 200
@@ -97,9 +121,11 @@ def test_what_a_container_cannot_do_is_refused_with_the_way_out(server):
     init = f"renclave server init vault1 --address 127.0.0.1:{server.port}"
     server.refuses(f"{init} --auto-unlock", "Containers don't use a TPM", 2)
     server.refuses("renclave server init vault1 --no-tpm --auto-unlock", "Add --address", 2)
-    server.refuses(f"{init} --no-tpm", "AUTO_UNLOCK=true")
-    server.refuses(f"{init.replace('vault1', 'other')} --no-tpm --auto-unlock", 'already named "vault1"')
-    server.init("--no-tpm --auto-unlock")
+    server.refuses(f"{init} --no-tpm", "Set AUTO_UNLOCK=false in .env")
+    server.refuses(f"{init} --no-tpm --auto-unlock", "add --insecure-test", 2)
+    server.refuses(f"{init.replace('vault1', 'other')} {UNLOCKS_ITSELF}", 'already named "vault1"')
+    server.init(UNLOCKS_ITSELF)
+    server.init("--keep-identity --auto-unlock")
     server.refuses(f"{init} --no-tpm --auto-unlock", "add --keep-identity")
     server.refuses(f"{init} --no-tpm --replace-identity", "A lost volume", 2)
     server.refuses("renclave server forget --yes", "A lost volume")

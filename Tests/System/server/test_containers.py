@@ -85,7 +85,7 @@ def machine_of(pod):
 
 
 def test_a_killed_pod_unlocks_itself_and_the_budget_keeps_its_count(cluster):
-    values = SERVER | {"replicas": 1, "server": {"autoUnlock": True}}
+    values = SERVER | {"replicas": 1, "server": {"autoUnlock": True, "insecureTest": True}}
     pod, people = Pod(cluster, values, 0), People(cluster, cluster.tokens["operator"])
     people.spend_6_of_10(machine_of(pod))
     assert [pod.launch(each, FINDS_SECRETS).wait() for each in (pod.release.enclave, pod.release.gateway)] == [0, 1]

@@ -187,6 +187,8 @@ def test_a_key_on_a_disk_without_a_tpm_is_a_failure(user, server, proxy):
     change(proxy, "/enclave/info", "machine", auto_unlock=True)
     put_on_server(user, server.first, {IDENTITY: credential(WITHOUT_TPM)})
     Report(user, "--url", proxy.url).says("tpm", "failure", "can recover the quorum key")
+    put_on_server(user, server.first, {"etc/renclave/machine": "A container's host has none."})
+    Report(user, "--url", proxy.url, "--local").says("tpm", "failure", "can recover the quorum key")
 
 
 def test_the_files_of_one_server_say_nothing_about_another(user, server):

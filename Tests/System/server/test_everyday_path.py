@@ -207,6 +207,9 @@ def upgrade(company, signer, chat):
     assert signer.proves_address(), "the signer trusts the old release until the new one runs"
     company.server.enclave = enclave
     company.follow("apt install")
+    company.expect("dave", "renclave unlock")
+    for name in "bob", "dave":
+        company.type(name, "renclave unlock")
     company.wait_until_ready()
     assert bytes(company.server.information()["application_hash"]) == hashlib.sha256(enclave.read_bytes()).digest()
     assert signer.proves_address()
@@ -228,7 +231,7 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
     company.end_task(20, [*MEMBERS, "payouts"])
 
     company.server.run(f"echo {chat.url} | renclave server webhook")
-    assert re.search("drill +ok", company.server.run("renclave doctor --quorum treasury.quorum", code=1))
+    assert re.search("drill +ok", company.server.run("renclave doctor --quorum treasury.quorum"))
     # Carol's approval and her place among the approvers must both leave with her.
     company.type("alice", "renclave rules get --force && renclave key generate erin --no-passphrase && "
                           "renclave rules add approver erin && renclave rules propose")
@@ -244,7 +247,7 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
     company.begin_task()
 
     upgrade(company, signer, chat)
-    company.end_task(4, [])
+    company.end_task(4 + 2, [])  # two members unlock, unless the company has chosen auto-unlock
     signer.stop()
     leave_payment_open(company, node)
     with node.lock:

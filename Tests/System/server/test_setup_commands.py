@@ -7,6 +7,7 @@ import json
 import shutil
 
 import pytest
+from budget_trial import ASSETS, DAILY, PAYOUTS
 from installation import ADMINISTRATOR, GATEWAY, Installation
 from instances import ROOT, wait_until
 from needs import find_tool, lacks_tool
@@ -38,7 +39,7 @@ def one(install):
 
 
 def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
-    shown = one.init("--no-tpm --auto-unlock --member a b c d e f g h i j --caller payouts")
+    shown = one.init("--no-tpm --auto-unlock --insecure-test --member a b c d e f g h i j --caller payouts")
     assert "Anyone with root access to an approved machine can take the key on their own" in shown
     assert "or a backup has the key" in shown
     assert "ceremony start treasury --need 6 --machine one.machine\n" in shown
@@ -50,10 +51,15 @@ def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
     secrets = "a.invitation /var/lib/renclave/tls.key /etc/renclave/{identity.cred,invitation,token,server.conf}"
     assert one.run(f"stat -c %u:%a {secrets}").split() == [f"{ADMINISTRATOR}:600", f"{GATEWAY}:600", *["0:600"] * 4]
     one.run('grep -rF "$(sed -n 2p /run/renclave/identity)" /etc /var /admin', code=1)
+    one.refuses(f"{INIT} --keep-identity", "Add --auto-unlock to keep that", 2)
+    assert "unlocks itself" in one.run(f"{INIT} --keep-identity --auto-unlock")
+    assert "members unlock" in one.run(f"{INIT} --keep-identity --no-auto-unlock")
+    one.refuses(f"{INIT} --keep-identity --auto-unlock", "add --insecure-test", 2)
 
 
 @pytest.mark.parametrize(("command", "words", "code"), [
     (INIT, "has no TPM 2.0", 1),
+    (f"{INIT} --no-tpm --auto-unlock", "add --insecure-test", 2),
     ("renclave server init ../one --no-tpm", "The name must", 2),
     (f"{INIT} --no-tpm --address localhost:443", "--address must", 2),
     (f"{INIT} --no-tpm --address 0.0.0.0", "--address must", 2),
@@ -158,6 +164,15 @@ def test_the_gateway_gets_a_webhook_while_its_enclave_keeps_running(one):
     assert "WEBHOOK" not in one.run(environment) and one.information()["enclave_id"] == enclave
 
 
+def load_rules(server, as_members):
+    server.write("admin/rules.json", json.dumps({
+        "format": "renclave/rules/v1", "quorum_key": server.information()["quorum_key_fingerprint"],
+        "namespace": "treasury", "version": 1, "valid_until": "2100-01-01", "assets": ASSETS, "budgets": [DAILY],
+        "callers": [json.loads(server.run("renclave caller create payouts 2>/run/caller.log"))], "rules": [PAYOUTS]}))
+    as_members("rules approve rules.json --quorum treasury.quorum --yes")
+    server.run("HOME=/admin/alice renclave rules load rules.json --quorum treasury.quorum")
+
+
 def test_a_second_machine_gets_the_key_as_a_peer_and_can_leave_and_forget_it(one, install):
     def as_members(command):
         one.run(f"for name in alice bob; do HOME=/admin/$name renclave {command}; done")
@@ -174,16 +189,21 @@ def test_a_second_machine_gets_the_key_as_a_peer_and_can_leave_and_forget_it(one
     as_members("join treasury --invitation $name.invitation --no-passphrase")
     propose("start treasury --need 2 --machine one.machine alice.pub bob.pub")
     as_members("unlock treasury.quorum")
+    load_rules(one, as_members)
     peers = "renclave server peers --quorum treasury.quorum"
     one.refuses(f"{peers} vault1.peer", 'no approved machine named "vault1"')
     one.refuses(f"{peers} two.machine", "not a peer file")
     one.refuses(f"{peers} two.peer two.peer", "the same name")
     propose("machines treasury.quorum --add two.machine")
+    as_members("drill treasury.quorum || true")  # it fails until enough members have responded
     for name in "one.peer", "treasury.quorum":
         shutil.copy(one.home / name, two.home)
     for each in one, two:
         each.run(f"{peers} one.peer two.peer")
     wait_until("the key arrives", lambda: two.information().get("key_check") == one.information()["key_check"], 0.2)
+    for each in one, two:
+        wait_until("it is ready", lambda each=each: each.get("/readyz", each.invitation("root"))[0] == 200, 0.2)
+        each.run("renclave doctor --quorum treasury.quorum")
 
     for each in one, two:
         each.run("renclave server peers --none")

@@ -14,8 +14,10 @@ mode: dev
 # run commands in them or read their volumes, can take the key alone. See "The server level" in
 # docs/operating/kubernetes.md.
 server:
-  # Whether the volume holds the quorum key too. Choose it before the ceremony.
+  # Whether the volume holds the quorum key too, so that any snapshot of it can sign. Choose it before the ceremony.
   autoUnlock: false
+  # Allows autoUnlock in a release that will never hold real money.
+  insecureTest: false
   # A volume for each enclave, with its identity and its state. Keep it out of backups.
   size: 1Gi
   # Empty: the cluster's default class.

@@ -4,13 +4,9 @@
 import Attestation
 import GatewayAccess
 import Session
-import TextFormats
 
 /// This machine, if the examined enclave runs on it.
 struct LocalMachine {
-    /// A credential of systemd begins with the id of its kind of key.
-    private static let keyOfHostAndTPM = "93a894094874449090caf2fc93cab553"
-    private static let keyOfHost = "5a1c6a86df9d4096b1d5a65e0862f19a"
     private static let swapLimitFile = "/sys/fs/cgroup/system.slice/renclave-enclave.service/memory.swap.max"
 
     /// Whether `server init` has set up that enclave, so that the files and units here are its own.
@@ -37,30 +33,34 @@ struct LocalMachine {
     }
 
     func tpm(unlocksItself: Bool) -> Finding {
+        let keyOnDisk = Finding.failure(
+            "Without a TPM, anyone with a copy of the disk can recover the quorum key.",
+            cure: "Turn auto-unlock off, as docs/operating/change-level.md describes. Or move to a machine with a TPM.")
         guard isInstalled else {
+            // Only systemd's units put an identity under a TPM.
+            if unlocksItself { return keyOnDisk }
             return .unchecked(
                 "The machine's identity isn't managed by systemd, so renclave can't check how it is protected.",
                 cure: "Keep MACHINE_IDENTITY_FILE on an encrypted disk, and out of backups.")
         }
         if let identityProblem { return identityProblem }
         let path = ServerFiles.identity
-        guard let text = lines(of: path)?.joined() else {
+        guard let protection = try? IdentityProtection(in: session) else {
             return .unchecked("\(path) cannot be read.", cure: "Run: sudo renclave doctor")
         }
-        let digits = Array(text.utf8.prefix(24))
         let cure = "Add a TPM 2.0 to the machine, then run: sudo renclave server init NAME --replace-identity"
-        switch Hex.encode(Array((Base64.decode(digits.span) ?? []).prefix(16))) {
-        case Self.keyOfHostAndTPM:
+        switch protection {
+        case .tpm:
             return .ok("The identity is encrypted with the TPM.")
-        case Self.keyOfHost where unlocksItself:
-            return .failure("Without a TPM, anyone with a copy of the disk can recover the quorum key.", cure: cure)
-        case Self.keyOfHost:
+        case .disk where unlocksItself:
+            return keyOnDisk
+        case .disk:
             return .warning(
                 """
                 Without a TPM, anyone with a copy of the disk has this machine's identity, which can be used to obtain \
                 the quorum key.
                 """, cure: cure)
-        default:
+        case .unrecognized:
             return .unchecked(
                 "\(path) is encrypted with a key type that this version of renclave doesn't recognize.",
                 cure: "Update renclave.")

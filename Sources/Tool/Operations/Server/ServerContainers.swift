@@ -50,16 +50,19 @@ struct ServerContainers {
     }
 
     /// Waits for the enclave's first start, and fails unless it has the chosen way of unlocking.
-    func requireEnclave(unlocksItself: Bool) async throws {
+    ///
+    /// - Parameter isSetUp: whether `server init` has succeeded here before.
+    func requireEnclave(unlocksItself: Bool, isSetUp: Bool) async throws {
         try await wait(orFail: "The enclave's container hasn't started. Nothing was changed.") {
             MemberFiles.exists(installation.machineFile) && MemberFiles.exists(ServerFiles.tokens)
         }
         let isOn = try UnitSettings(Self.enclaveSettings, in: session)["AUTO_UNLOCK"] == "true"
         guard isOn != unlocksItself else { return }
+        // A new server would be refused with --auto-unlock.
+        let lead = isOn && !isSetUp ? "Set" : "\(isOn ? "Add" : "Omit") --auto-unlock, or set"
         throw CommandFailure.failed(
             "The enclave's container is running with AUTO_UNLOCK=\(isOn). Nothing was changed.",
-            hint: "\(isOn ? "Add" : "Omit") --auto-unlock, or set AUTO_UNLOCK=\(unlocksItself) in .env and run: "
-                + installation.upgradeCommand)
+            hint: "\(lead) AUTO_UNLOCK=\(unlocksItself) in .env and run: \(installation.upgradeCommand)")
     }
 
     /// Returns when the old gateway has ended.

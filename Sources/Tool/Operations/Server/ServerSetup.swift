@@ -28,7 +28,10 @@ package struct ServerSetup {
     private let session: any ToolSession
     private let containers: ServerContainers?
     package var usesTPM = true
-    package var unlocksItself = false
+    /// nil if the administrator hasn't said.
+    package var unlocksItself: Bool?
+    /// Whether the quorum key may be stored on a disk that no TPM protects.
+    package var isInsecureTest = false
     package var mayStopEnclave = false
     package var renewsCertificate = false
     /// nil for the present address, or else the host name.
@@ -58,8 +61,9 @@ package struct ServerSetup {
         try ServerFiles.lock(in: session)
         let units = try ServerUnits(in: session)
         let earlier = try earlierCard()
+        try requireSafeUnlocking()
         if let containers {
-            try await containers.requireEnclave(unlocksItself: unlocksItself)
+            try await containers.requireEnclave(unlocksItself: unlocksItself == true, isSetUp: isRepeated)
         } else if !mayStopEnclave {
             try await units.requireNoKey()
         }
@@ -112,6 +116,32 @@ package struct ServerSetup {
                 hint: "Remove \(left.joined(separator: ", ")) from that file.")
         }
         return nil
+    }
+
+    /// Refuses to begin storing the key without a TPM. A server that does so already may keep its setting.
+    private func requireSafeUnlocking() throws(CommandFailure) {
+        guard identity == .kept else {
+            if unlocksItself == true, !usesTPM, !isInsecureTest { throw keyOnDisk }
+            return
+        }
+        // A container has its setting from .env, and this command doesn't change it.
+        guard containers == nil else { return }
+        let isOn = try UnitSettings(ServerFiles.settings, in: session)["AUTO_UNLOCK"] == "true"
+        if isOn, unlocksItself == nil {
+            throw .misuse(
+                "This server unlocks itself. Nothing was changed.",
+                hint: "Add --auto-unlock to keep that, or --no-auto-unlock if the members have turned it off.")
+        }
+        guard unlocksItself == true, !isOn, !isInsecureTest else { return }
+        guard try IdentityProtection(in: session) == .tpm else { throw keyOnDisk }
+    }
+
+    private var keyOnDisk: CommandFailure {
+        let place = containers == nil ? "" : ", and AUTO_UNLOCK in .env"
+        return .misuse(
+            "With auto-unlock and no TPM, any snapshot or copy of the disk has the key, and can sign under rules that "
+                + "the members have since replaced. Nothing was changed.",
+            hint: "Leave out --auto-unlock\(place). If this server will never hold real money, add --insecure-test.")
     }
 
     private func requireOptionsOfContainer() throws(CommandFailure) {
@@ -198,7 +228,7 @@ package struct ServerSetup {
         settings["API_TOKENS_FILE"] = ServerFiles.tokens
         // The compose file has these.
         if containers == nil {
-            settings["AUTO_UNLOCK"] = String(unlocksItself)
+            settings["AUTO_UNLOCK"] = String(unlocksItself == true)
             settings["HOST_ADDRESS"] = address.listening
             settings["AUDIT_FILE"] = ServerFiles.auditLog
             settings["READY_STATE"] = "ReadyToSign"

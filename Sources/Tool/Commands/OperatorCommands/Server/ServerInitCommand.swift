@@ -38,13 +38,20 @@ struct ServerInitCommand: ToolCommand {
         parsing: .upToNextOption, help: ArgumentHelp("Invite these programs that make payments.", valueName: "name"))
     var caller: [String] = []
 
-    @Flag(help: "Store the quorum key, so that members don't have to unlock after a restart within an hour.")
-    var autoUnlock = false
+    @Flag(
+        inversion: .prefixedNo,
+        help: ArgumentHelp(
+            "Choose whether to store the quorum key, so that members don't have to unlock after a restart within an "
+                + "hour. A new server doesn't. Storing it requires a TPM."))
+    var autoUnlock: Bool?
 
     @Flag(help: "Don't use a TPM. A copy of the disk is then enough to impersonate this machine.")
     var noTpm = false
 
-    @Flag(help: "Reconfigure an existing server with different options. Pass --auto-unlock again to keep it on.")
+    @Flag(help: "Allow --auto-unlock without a TPM, on a server that will never hold real money.")
+    var insecureTest = false
+
+    @Flag(help: "Reconfigure an existing server with different options.")
     var keepIdentity = false
 
     @Flag(help: "Destroy the identity and its state, and create a new one. Members must approve the new machine.")
@@ -72,15 +79,13 @@ struct ServerInitCommand: ToolCommand {
         if keepIdentity, replaceIdentity || noTpm {
             throw ValidationError("--keep-identity can't be used with --replace-identity or --no-tpm.")
         }
+        guard !insecureTest || unlocksItself else { throw ValidationError("--insecure-test requires --auto-unlock.") }
         guard let directory else { return }
         guard !directory.isEmpty else { throw ValidationError("--directory must not be empty.") }
         guard noTpm else {
             throw ValidationError("--directory writes the identity unencrypted, so it requires --no-tpm.")
         }
-        guard !autoUnlock else {
-            throw ValidationError(
-                "--auto-unlock can't be used with --directory. Set AUTO_UNLOCK=true for the enclave instead.")
-        }
+        guard !unlocksItself else { throw ValidationError("--auto-unlock can't be used with --directory.") }
         guard address == nil, invited.isEmpty, !newCertificate, browsers.source == nil, !stopping.stopEnclave else {
             throw ValidationError(
                 """
@@ -98,6 +103,7 @@ struct ServerInitCommand: ToolCommand {
         var setup = ServerSetup(name: name, identity: identity, in: session)
         setup.usesTPM = !noTpm
         setup.unlocksItself = autoUnlock
+        setup.isInsecureTest = insecureTest
         setup.mayStopEnclave = stopping.stopEnclave
         setup.renewsCertificate = newCertificate
         setup.address = address.flatMap { ServerAddress($0) }
@@ -114,7 +120,9 @@ struct ServerInitCommand: ToolCommand {
         return replaceIdentity ? .replaced : .first
     }
 
-    private var level: KeyLevel { .server(autoUnlock ? .unlocksItself : .membersUnlock) }
+    private var unlocksItself: Bool { autoUnlock == true }
+
+    private var level: KeyLevel { .server(unlocksItself ? .unlocksItself : .membersUnlock) }
 
     private func writeIdentity(to directory: String, in session: CommandSession) throws {
         let machine = try NewIdentity.write(name: name, to: directory, replacing: replaceIdentity, in: session)
@@ -149,11 +157,11 @@ struct ServerInitCommand: ToolCommand {
 
     private var warnings: [String] {
         var lines = [KeyLevel.price]
-        if autoUnlock {
+        if unlocksItself {
             lines.append("This server unlocks itself, so anyone who steals the whole machine also gets the key.")
         }
         if noTpm {
-            let gain = autoUnlock ? "has the key" : "can impersonate this machine and get the key"
+            let gain = unlocksItself ? "has the key" : "can impersonate this machine and get the key"
             lines.append("Without a TPM, anyone who reads the disk or a backup \(gain).")
         }
         return lines
