@@ -128,6 +128,8 @@ def test_the_quorum_file_counts_only_for_its_gateways_and_with_its_key(user, lis
 
 def test_a_caller_who_proposes_rules_is_sent_to_a_member(user, listeners, ceremony):
     user.take(invitation(listeners[0].url, role="seed"), "treasury", "--quorum", ceremony.folder / "trial.quorum")
+    assert "renclave caller create payouts" in user.run("rules", "new", code=1).stderr, "this is no gateway"
+    user.run("caller", "create", "payouts")
     user.run("rules", "new")
     refusal = user.run("rules", "propose", code=2).stderr
     assert "a member's machine" in refusal and "--as" not in refusal

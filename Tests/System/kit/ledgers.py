@@ -53,7 +53,7 @@ class Ledger:
 
 class EVM(Ledger):
     name, network, coin, token, unit, float = str(CHAIN_ID), "ethereum", "ETH", "USD", ETHER, 1
-    terms = f"--chain-id {CHAIN_ID} --token USD --contract {TOKEN} --decimals 6"
+    terms = f"--chain-id {CHAIN_ID} --coin ETH --token USD --contract {TOKEN} --decimals 6"
 
     def __init__(self, stack):
         self.node = stack.enter_context(GethNode().running())

@@ -181,7 +181,7 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
 
 @pytest.mark.parametrize("options,total", [
     ("--chain solana", "7 SOL"), ("--chain tron", "7 TRX"), ("--chain bitcoin", "7 BTC"),
-    (f"--chain-id 1337 --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
+    (f"--chain-id 1337 --coin ETH --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
 def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
     ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
     assert exposure(ruled, "other.json")["total"].startswith(f"at most {total} per 24h")

@@ -164,11 +164,11 @@ def test_the_hint_of_a_refused_ceiling_removes_the_rules_in_its_way(author):
 
 def test_the_coin_of_an_unknown_chain_is_asked_for(author):
     assert "This chain's coin is ETH" in author.refuses("add limit --chain base --coin xDAI --daily 1", 2)
-    assert "ASSUMES that it's ETH" in author.starts("--chain-id 100 --daily 5")
+    assert "--coin SYMBOL" in author.starts("--chain-id 100 --daily 5", 2)
     for options in "--chain-id 100", "--chain 100 --daily 5":
         author.starts(f"{options} --coin xDAI")
         assert "ETH" not in author.file.read_text()
-    assert "ASSUMES" not in author.says("add limit --chain 100 --daily 1 --name more")
+    author.says("add limit --chain 100 --daily 1 --name more")
     author.file.unlink()
     command = ["renclave", "rules", "new", "--chain-id", "100", "--daily", "5"]
     code, shown = run_at_terminal(command, author.trial.environment(""), author.trial.folder,

@@ -167,10 +167,9 @@ struct DailyAssetOptions: ParsableArguments {
             return known
         }
         guard let symbol = coin ?? Self.askForCoin(of: chain, in: session) else {
-            session.output.remark(
-                "Warning: renclave doesn't know the coin of chain \(chain), and ASSUMES that it's ETH. If it "
-                    + "isn't, undo this change and run the command again with --coin SYMBOL.")
-            return network.coin.symbol
+            throw .misuse(
+                "renclave doesn't know the coin of chain \(chain). Nothing was changed.",
+                hint: "Specify it with --coin SYMBOL, such as --coin ETH.")
         }
         guard (1...16).contains(symbol.count), symbol.utf8.isAlphanumeric(or: "._-") else {
             throw .misuse(

@@ -35,13 +35,10 @@ struct RulesSources {
         do {
             known = try await uploads()
         } catch let failure as CommandFailure where !hasWords {
-            session.output.remark(
-                """
-                Warning: \(failure.sentence) A new key is being created here for \(name.quoted) instead. If that \
-                caller has already joined with its own key, undo this change.
-                """
-            )
-            known = nil
+            throw CommandFailure.failed(
+                "Can't check whether the caller \(name.quoted) has joined. \(failure.sentence) Nothing was changed.",
+                hint: "Try again when the gateway responds. Or, to create the caller's secret key here, first run: "
+                    + "renclave caller create \(name.shellWord)")
         }
         guard let upload = known?.upload(.callerKey, named: name) else {
             guard !hasWords else {
