@@ -8,7 +8,7 @@ import pytest
 from chain_payer import PYUSD, VAULT
 from evm import DOLLAR
 from payer import raising
-from solana_chain import USDC, token_amount
+from solana_chain import TOKEN_2022, USDC, token_amount
 from solana_node import DEVNET
 from solana_rpc import RPCError
 from solders.transaction import Transaction
@@ -24,6 +24,20 @@ def test_token_2022_is_paid_into_a_new_account(payer, solana):
     payer.order("invoice", "25 PYUSD")
     solana.mine()
     assert payer.reaches("invoice", "mined") and solana.node.chain.token_balance(solana.ann, PYUSD) == 25 * DOLLAR
+
+
+def test_a_token_that_scales_its_amounts_is_neither_paid_nor_swept(payer, solana):
+    chain, office = solana.node.chain, payer.office
+    office.load({"name": "sweep", "callers": ["payouts"], "seed_types": ["deposit"], "to_wallets": ["hot"],
+                 "chain": "solana", "max_amount": "1000 PYUSD", "max_fee": "0.005 SOL"},
+                wallets=[{"name": "hot"} | payer.wallet])
+    deposit = office.members.caller(office.instance, seed_type="deposit", seed_data="1")
+    chain.give_tokens(deposit.call("/derive-address", chain="solana")["address"], 100 * DOLLAR, PYUSD)
+    chain.create_mint(PYUSD, program=TOKEN_2022, multiplier=1.08)
+    assert "scales its amounts" in payer.run("send 100 PYUSD --to Ann --id invoice --dry-run", 1).stderr
+    assert payer.order("invoice", "100 PYUSD")["reason"] == "out_of_range"
+    swept = payer.run("sweep PYUSD --data 1 --to hot --gas-from hot", 1)
+    assert "scales its amounts" in swept.stdout + swept.stderr and not payer.gateway.signed
 
 
 def test_a_token_account_or_a_mint_is_no_recipient_unless_the_rules_name_the_account(payer, solana, subtests):

@@ -262,13 +262,16 @@ class SolanaChain:
             self.set_account(address, Account(self.balance(address) + lamports, b"", Pubkey.default()))
 
     def create_mint(self, address: Address = USDC, decimals: int = 6, program: Pubkey = TOKEN,
-                    fee_basis_points: int = 0) -> Pubkey:
-        """Only Token-2022 can charge a transfer fee."""
+                    fee_basis_points: int = 0, multiplier: float = 0) -> Pubkey:
+        """Only Token-2022 can charge a transfer fee, or scale the amounts that wallets show."""
         issuer = bytes(self._issuer.pubkey())
         data = struct.pack("<I32sQB?I32s", 1, issuer, 0, decimals, True, 1, issuer)
         if fee_basis_points:
             fee = struct.pack("<QQH", 0, 2**64 - 1, fee_basis_points)  # from epoch 0, with no maximum
             data = data.ljust(TOKEN_ACCOUNT_SIZE, b"\0") + struct.pack("<BHH72x", 1, 1, 108) + fee + fee
+        elif multiplier:
+            scale = struct.pack("<32sdqd", issuer, multiplier, 0, multiplier)  # ScaledUiAmountConfig
+            data = data.ljust(TOKEN_ACCOUNT_SIZE, b"\0") + struct.pack("<BHH", 1, 25, len(scale)) + scale
         with self.lock:
             self.set_account(address, Account(self.svm.minimum_balance_for_rent_exemption(len(data)), data, program))
         return key(address)

@@ -104,7 +104,7 @@ struct SolanaService: ExpiringService {
         let ofVaults = Set(keyless.compactMap { Self.tokenAccount(ofRecipient: $0, accounts) })
         accounts.merge(try await existing(among: ofVaults)) { first, _ in first }
         var epoch: UInt64 = 0
-        if mints.contains(where: { accounts[$0]?.endOfTransferFee ?? 0 > 0 }) {
+        if mints.contains(where: { accounts[$0]?.hasTransferFee == true }) {
             epoch = try await nodes.withFailover { node throws(SignerError) in try await node.epoch() }
         }
         return transfers.map { named in
@@ -154,9 +154,9 @@ struct SolanaService: ExpiringService {
             return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: nil)
         }
         let program = try program(of: named.asset, accounts[mint])
-        if let account = accounts[mint], epoch < account.endOfTransferFee {
+        if let flaw = accounts[mint]?.flaw(inEpoch: epoch) {
             throw RequestError(
-                .outOfRange, "amount", "is in a token that charges a transfer fee, so the recipient would get less",
+                .outOfRange, "amount", "is in a token that \(flaw.words)",
                 hint: "pay in another token, or build the transaction yourself and sign it with renclave wallet sign")
         }
         if kind == .tokenAccount, accounts[recipient]?.data.starts(with: mint) != true {
@@ -216,5 +216,19 @@ struct SolanaService: ExpiringService {
         let price = SolanaChain.price(atMarket: terms.price, expiredCount: 1)
         let fee = SolanaChain.fee(for: transfer, price: price, withRent: terms.isDestinationMissing)
         return FeeReserve(Amount(fee + SolanaChain.smallestBalance), sample: Self.feeSample(for: transfer, on: terms))
+    }
+}
+
+extension MintFlaw {
+    /// Completes "a token that".
+    fileprivate var words: String {
+        switch self {
+        case .transferFee: "charges a transfer fee, so the recipient would get less"
+        case .interest: "adds interest to its amounts, so the recipient would see a different amount"
+        case .scaledAmount: "scales its amounts, so the recipient would see a different amount"
+        case .nonTransferable: "can't be transferred"
+        case .unknownExtension(let type): "has the unknown Token-2022 extension \(type), which may change the amount"
+        case .unreadable: "has unreadable Token-2022 extensions, which may change the amount"
+        }
     }
 }
