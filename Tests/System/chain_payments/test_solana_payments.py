@@ -3,14 +3,16 @@
 """What is Solana's own: token programs, accounts that aren't wallets, the reference, and nodes with gaps."""
 
 import base64
+import struct
 
 import pytest
 from chain_payer import PYUSD, VAULT
 from evm import DOLLAR
 from payer import raising
-from solana_chain import TOKEN_2022, USDC, token_amount
+from solana_chain import TOKEN_2022, USDC, key, token_amount
 from solana_node import DEVNET
 from solana_rpc import RPCError
+from solders.account import Account
 from solders.transaction import Transaction
 
 
@@ -54,6 +56,18 @@ def test_a_token_account_or_a_mint_is_no_recipient_unless_the_rules_name_the_acc
     payer.order("invoice", "1 USDC", "Vault")
     solana.mine()
     assert token_amount(chain.account(VAULT)) == DOLLAR
+
+
+def test_a_wallet_with_a_token_delegate_pays_only_after_a_confirmation_that_names_it(payer, solana):
+    chain = solana.node.chain
+    address = chain.token_account(solana.address, PYUSD)
+    account = chain.account(address)
+    data = bytearray(account.data)
+    data[72:108], data[121:129] = struct.pack("<I32s", 1, bytes(key(solana.stranger))), struct.pack("<Q", DOLLAR)
+    chain.set_account(address, Account(account.lamports, bytes(data), account.owner))
+    assert payer.order("invoice", "1 SOL")["reason"] == "needs_confirmation" and not payer.gateway.signed
+    assert f"{solana.stranger} is a delegate of its PYUSD account" in payer.tool("confirm --yes").stderr
+    assert payer.order("invoice", "1 SOL")["state"] == "sent"
 
 
 def test_too_little_sol_for_the_rent_or_too_few_tokens_are_refused_before_signing(payer):

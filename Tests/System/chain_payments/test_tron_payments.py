@@ -8,6 +8,7 @@ from evm import DOLLAR
 from tron_account import USDT
 from tron_chain import GENESIS, Token
 from tron_node import API_KEY_HEADER, TronNode
+from tronpy.keys import to_hex_address
 
 
 @pytest.fixture
@@ -59,6 +60,18 @@ def test_a_contract_or_the_sender_itself_is_no_recipient(payer, tron):
         refusal = payer.order("invoice", "1 USDT", to)
         assert (refusal["reason"], refusal["field"]) == ("out_of_range", "to")
     assert not payer.gateway.signed
+
+
+def test_an_account_with_a_second_key_pays_only_after_a_confirmation_that_names_it(payer, tron):
+    assert "nothing to confirm" in payer.tool("confirm --yes").stdout  # and it accepts no later key
+    tron.node.chain.second_keys[to_hex_address(tron.address)] = to_hex_address(tron.stranger)
+    refused = payer.run("send 5 USDT --to Ann --id invoice --yes", 1).stderr
+    assert tron.stranger in refused and "anyway, run: renclave payments confirm" in refused
+    assert payer.order("invoice", "5 USDT")["reason"] == "needs_confirmation" and not payer.gateway.signed
+    confirmed = payer.tool("confirm --yes")
+    assert tron.stranger in confirmed.stderr and f"Confirmed for {tron.address}" in confirmed.stdout
+    payer.kill()
+    assert payer.start().order("invoice", "5 USDT")["state"] == "sent"
 
 
 def test_an_error_after_pooling_and_a_duplicate_from_a_cache_decide_nothing(payer, tron):

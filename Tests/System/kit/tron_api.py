@@ -89,7 +89,8 @@ class View:
                         frozenV2=[{}, {"type": "ENERGY"}, {"type": "TRON_POWER"}])
         if address in self.chain.contracts:
             return {"type": "Contract"} | fields
-        permission = {"threshold": 1, "keys": [{"address": self.chain.controllers.get(address, address), "weight": 1}]}
+        keys = self.chain.controllers.get(address, address), self.chain.second_keys.get(address)
+        permission = {"threshold": 1, "keys": [{"address": each, "weight": 1} for each in keys if each]}
         first = next((each.number for each in self.chain.blocks if each.state.is_active(address)), self.head.number)
         return fields | sparse(
             create_time=self.chain.blocks[max(1, first - 1)].time, free_net_usage=self.state["free_net_used", address],

@@ -164,6 +164,7 @@ class TronChain:
         self.contracts: dict[str, Token | None] = {USDT: Token(returns=False)}
         self.blacklist: set[str] = set()  # As with USDT, these accounts can receive tokens but not send them.
         self.controllers: dict[str, str] = {}  # the key in an account's permissions, if it isn't its own
+        self.second_keys: dict[str, str] = {}  # another key in an account's permissions, which never signs here
         self.clock: Callable[[], float] = time.time
         self.traffic_per_block = 0  # or FULL_BLOCK: strangers' transfers, which change no state
         self._traffic: dict[str, tuple[Block, int]] = {}

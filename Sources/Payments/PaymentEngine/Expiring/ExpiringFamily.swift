@@ -14,6 +14,9 @@ package struct ExpiryLedger: Equatable, Sendable {
     package init(lastSlot: Slot = 0) {
         self.lastSlot = lastSlot
     }
+
+    /// True until the account has had a slot, or a person has confirmed it.
+    package var isUntouched: Bool { lastSlot == 0 }
 }
 
 /// One address on a chain whose transactions expire. Each attempt has a slot of its own, so a payment has one live
@@ -269,9 +272,11 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
 
-    package func confirm(
+    /// No attempt can have the slot 1, because slots follow the clock.
+    package mutating func confirm(
         lacking: LackingTransactions?, by quote: ExpiringQuote<Chain>, in book: Book<Self>
     ) -> ConfirmationResult {
-        ConfirmationResult()
+        if stored.isUntouched { stored.lastSlot = 1 }
+        return ConfirmationResult()
     }
 }

@@ -46,6 +46,8 @@ package struct TronAccount: Sendable {
     let isContract: Bool
     /// False if its owner permission needs another key than the one of its address.
     package var obeysOwnKey = true
+    /// The ``TronPermission/outsiders`` of all its permissions.
+    package var outsiders: [[UInt8]] = []
 
     package init(balance: Int64, isContract: Bool, obeysOwnKey: Bool = true) {
         self.balance = balance

@@ -38,8 +38,11 @@ protocol PayingChain: Sendable {
     func takeDecisions(on ids: [PaymentID], for payer: Payer, in term: Term) async throws
     /// Lets a command's signer continue these payments.
     func give(_ ids: Set<String>, to payer: Payer)
+    /// Tells who else can move the payer's money; nil if the node shows no one.
+    func outsideAccess(to payer: Payer) async throws -> String?
+    /// - Parameter isShared: whether the person is told of ``outsideAccess(to:)``.
     /// - Returns: the discrepancy that has ended.
-    func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String?
+    func confirm(_ payer: Payer, lacking: LackingTransactions?, isShared: Bool) async throws -> String?
     /// Throws if the chain has a transaction that neither the journal nor the audit log explains.
     func compareWithChain(_ payer: Payer) async throws
     /// How many nonces the payer has used in blocks.
@@ -203,6 +206,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     func check(_ payer: Payer) async throws {
         try context.journal.requireDurable()
         _ = try await ask(payer) { _, _, _ in .check }
+        try await service.requireSoleAccess(to: payer, on: context.nodes.name())
     }
 
     func cancel(_ name: String, of payer: Payer, on chain: ChainName) async throws {
@@ -237,10 +241,18 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         _ = try await ask(payer) { _, _, _ in .explain(usedCount: usedCount) }
     }
 
-    func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String? {
+    func outsideAccess(to payer: Payer) async throws -> String? {
+        try await service.outsideAccess(to: payer, on: context.nodes.name())
+    }
+
+    func confirm(_ payer: Payer, lacking: LackingTransactions?, isShared: Bool) async throws -> String? {
+        let isUntouched = try await service.isUntouched(payer, on: claim(payer).1)
+        // Its first payment must still ask, because someone may get access until then.
+        if isUntouched, !isShared { return nil }
         let reply = try await ask(payer) { _, _, _ in .confirm(lacking) }
-        guard case .confirmed(let ended?) = reply else { return nil }
-        context.monitor.logConfirmation(lacking: lacking, ending: ended)
+        var ended: String? = isUntouched ? "Others can move its money." : nil
+        if case .confirmed(let discrepancy?) = reply { ended = discrepancy }
+        if let ended { context.monitor.logConfirmation(lacking: lacking, ending: ended) }
         return ended
     }
 

@@ -32,6 +32,7 @@ struct ChainContext: Sendable {
     let clock: any SignerClock
     let tokens = TokenDecimals()
     let turns = SigningTurns()
+    let touched = TouchedAddresses()
 }
 
 /// An amount in the smallest unit. Its token is nil for the coin.
@@ -88,6 +89,10 @@ protocol ChainService: Sendable {
 
     // MARK: For operators
 
+    /// Tells who else can move the payer's money, and what to do about it; nil if the node shows no one.
+    func outsideAccess(to payer: Payer, on chain: ChainName) async throws -> String?
+    /// Whether the payer's next payment must ask that first.
+    func isUntouched(_ payer: Payer, on chain: ChainName) async throws -> Bool
     func log(_ family: Family, after before: Family.Stored)
     /// The payers that have too little for their fees.
     var shortPayers: [Address] { get }
@@ -200,6 +205,7 @@ extension ChainService {
     private func quote(
         _ request: Family.QuoteRequest, for order: Order<Family>, from payer: Payer, on chain: ChainName
     ) async throws -> Family.Quote {
+        try await requireSoleAccess(to: payer, on: chain)
         try await checkAssumptions(of: order, from: payer, on: chain)
         let (token, units) = Self.money(of: order.transfer)
         guard let token else { return try await quote(request, for: payer) }

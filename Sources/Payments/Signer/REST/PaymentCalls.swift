@@ -5,7 +5,6 @@ import Contract
 import Intent
 import LogGaps
 import NIOHTTP1
-import Networks
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
@@ -78,13 +77,21 @@ struct PaymentCalls: PaymentService {
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
         let ended = try await payments.confirmLog(accepting: GapID.all(in: order.accept ?? ""))
         var confirmed: [ConfirmedAddress] = []
-        var inUse: SignerError?
+        var accounts: [(chain: any PayingChain, payer: Payer, access: String?)] = []
         for (chain, payer) in payments.accounts {
+            accounts.append((chain, payer, try await chain.outsideAccess(to: payer)))
+        }
+        let warnings = accounts.compactMap { $0.access }
+        // Shared addresses come last, so that another's error doesn't hide the warning for one that is confirmed.
+        let ordered = accounts.filter { $0.access == nil } + accounts.filter { $0.access != nil }
+        var inUse: SignerError?
+        for (chain, payer, access) in ordered {
             do {
                 let doubt = chain.context.nodes.expectedChain.flatMap {
                     ended[AccountName(chain: $0, address: payer.address)]
                 }
-                let doubts = [doubt, try await chain.confirm(payer, lacking: order.lacking)].compactMap(\.self)
+                let discrepancy = try await chain.confirm(payer, lacking: order.lacking, isShared: access != nil)
+                let doubts = [doubt, discrepancy].compactMap(\.self)
                 if !doubts.isEmpty {
                     confirmed.append(ConfirmedAddress(payer.address, doubt: doubts.joined(separator: " ")))
                 }
@@ -93,10 +100,6 @@ struct PaymentCalls: PaymentService {
             }
         }
         if let inUse, confirmed.isEmpty { throw inUse }
-        var warnings: [String] = []
-        for (chain, payer) in payments.accounts where payer.network == .ethereum {
-            if let warning = await chain.context.nodes.warning(ofDelegated: payer.address) { warnings.append(warning) }
-        }
         return ConfirmedAddresses {
             $0.confirmed = confirmed
             $0.warnings = warnings.isEmpty ? nil : warnings

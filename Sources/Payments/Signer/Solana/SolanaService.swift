@@ -113,7 +113,7 @@ struct SolanaService: ExpiringService {
         }
     }
 
-    private func existing(among wanted: Set<[UInt8]>) async throws -> Accounts {
+    func existing(among wanted: Set<[UInt8]>) async throws -> Accounts {
         let keys = Array(wanted)
         var accounts: Accounts = [:]
         for start in stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts) {

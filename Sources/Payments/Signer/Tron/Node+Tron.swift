@@ -55,18 +55,34 @@ extension Node: TronCalls {
     }
 
     static func tronAccount(_ node: JSONNode) throws -> TronAccount? {
-        let fields = try node.members(["address", "balance", "type", "owner_permission"])
+        let fields = try node.members(["address", "balance", "type", "owner_permission", "active_permission"])
         guard let address = try fields["address"]?.string() else { return nil }
         var account = try TronAccount(
             balance: fields["balance"]?.count() ?? 0, isContract: fields["type"]?.string() == "Contract")
-        if let owner = try fields["owner_permission"]?.members(["threshold", "keys"]) {
-            let threshold = try owner["threshold"]?.amount(bits: 64) ?? .zero
-            account.obeysOwnKey = try (owner["keys"]?.elements(atMost: 64) ?? []).contains { key in
-                let key = try key.members(["address", "weight"])
-                return try key["address"]?.string() == address && key["weight"]?.amount(bits: 64) ?? .zero >= threshold
-            }
+        let owner = try fields["owner_permission"].map { try permission($0, of: address) }
+        let active = try fields["active_permission"]?.elements(atMost: 64).map { try permission($0, of: address) } ?? []
+        // Without an owner permission, the chain uses the default one.
+        if let owner { account.obeysOwnKey = owner.obeysOwnKey }
+        for key in (owner?.outsiders ?? []) + active.flatMap(\.outsiders) where !account.outsiders.contains(key) {
+            account.outsiders.append(key)
         }
         return account
+    }
+
+    private static func permission(_ node: JSONNode, of address: String) throws -> TronPermission {
+        let fields = try node.members(["threshold", "operations", "keys"])
+        var permission = try TronPermission(
+            threshold: fields["threshold"]?.amount(bits: 64) ?? .zero, operations: fields["operations"]?.hex())
+        for entry in try fields["keys"]?.elements(atMost: 64) ?? [] {
+            let key = try entry.members(["address", "weight"])
+            let weight = try key["weight"]?.amount(bits: 64) ?? .zero
+            if try key.required("address").string() == address {
+                permission.ownWeight = weight
+            } else {
+                permission.otherKeys.append((Array(try key.required("address").hex(count: 21).dropFirst()), weight))
+            }
+        }
+        return permission
     }
 
     func resources(of address: [UInt8]) async throws(SignerError) -> TronResources {

@@ -36,7 +36,7 @@ package struct ConfirmedAddresses: APIObject {
             "The confirmed addresses. Empty if none needed confirmation."),
         Member(
             \.warnings, "warnings", List(Text()).optional,
-            "One for each address that is or may be delegated to a contract (EIP-7702)."),
+            "One for each address whose money others can move outside the rules."),
     ]
 
     package init() {}

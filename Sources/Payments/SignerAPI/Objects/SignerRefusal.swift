@@ -49,6 +49,8 @@ package struct ErrorFields: APIObject {
 package struct SignerRefusal: Error, Sendable {
     /// The `field` of an error that asks a person about a missing part of the audit log.
     package static let missingLogField = "failover"
+    /// The `field` of `needs_confirmation` if others can move the sender's money.
+    package static let outsideAccessField = "from"
 
     static var form: Custom<Self> {
         Custom("Error", ErrorFields.schema) { node throws(RequestError) in

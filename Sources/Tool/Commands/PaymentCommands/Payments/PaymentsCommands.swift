@@ -143,7 +143,8 @@ struct PaymentsCancelCommand: ToolCommand {
 struct PaymentsConfirmCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm", abstract: "Let a signer accept new IDs when its journal doesn't match the chain.",
-        discussion: SignerAccessOptions.doubt)
+        discussion: SignerAccessOptions.doubt
+            + " This also names anyone else who can move an address's money, and lets that address pay anyway.")
 
     @Flag(help: "What to do with transactions that the node doesn't have.")
     var lacking: LackingTransactions?

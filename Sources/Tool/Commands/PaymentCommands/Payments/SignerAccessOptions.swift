@@ -95,9 +95,10 @@ struct SignerAccessOptions: ParsableArguments {
 
     func failure(_ refusal: SignerRefusal) -> CommandFailure {
         guard refusal.needsConfirmation, !refusal.isOfMissingLog else { return refusal.failure(at: .now) }
-        return .failed(
-            refusal.sentence,
-            hint: "If none of them has paid an ID that you might send again, run: renclave payments confirm\(repeated)")
+        let condition =
+            refusal.fields.field == SignerRefusal.outsideAccessField
+            ? "To pay from this address anyway" : "If none of them has paid an ID that you might send again"
+        return .failed(refusal.sentence, hint: "\(condition), run: renclave payments confirm\(repeated)")
     }
 
     /// The options with which another command reaches the same signer. URLs hold secrets, so `URL` stands for them.
