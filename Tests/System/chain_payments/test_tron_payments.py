@@ -62,6 +62,15 @@ def test_a_contract_or_the_sender_itself_is_no_recipient(payer, tron):
     assert not payer.gateway.signed
 
 
+def test_a_dry_run_refuses_the_row_to_a_contract_that_the_payment_refuses(payer, tron):
+    tron.node.add_contract(tron.stranger, Token(returns=True, moves=True))
+    payer.office.trial.write("list.csv", f"id,to,amount\na,Ann,1 USDT\nb,{tron.stranger},2 USDT\nc,Ann,3 USDT\n")
+    shown = payer.run("send --file list.csv --dry-run", 1).stdout
+    assert shown.count("node_refused") == 1 and "row 3: " in shown and "is a contract" in shown
+    with payer.mining(tron.mine_quickly):
+        assert "2 of 3 mined" in payer.run("send --file list.csv --yes", 1).stdout
+
+
 def test_an_account_with_a_second_key_pays_only_after_a_confirmation_that_names_it(payer, tron):
     assert "nothing to confirm" in payer.tool("confirm --yes").stdout  # and it accepts no later key
     tron.node.chain.second_keys[to_hex_address(tron.address)] = to_hex_address(tron.stranger)

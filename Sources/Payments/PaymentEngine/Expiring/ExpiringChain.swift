@@ -42,6 +42,18 @@ package protocol ExpiringChain: ChainTypes {
 }
 
 extension ExpiringChain {
+    /// What a payment's first attempt would be refused with, if no other were in flight.
+    package func objection(to transfer: Transfer, on terms: Terms) -> SignerError? {
+        let draft = ExpiringDraft<Self>(
+            transfer: transfer, paymentID: "", slot: max(terms.mark, 0), expiredCount: 0, inFlight: [])
+        do {
+            _ = try transactions(for: draft, on: terms)
+            return nil
+        } catch {
+            return error
+        }
+    }
+
     /// The clock only delays a payment here.
     static func requireFresh(_ blockTime: Moment?, at now: Moment) throws(SignerError) {
         if let blockTime, !now.hasReached(blockTime.adding(oldestView)) { return }

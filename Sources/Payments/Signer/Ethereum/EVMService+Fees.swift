@@ -52,17 +52,28 @@ extension EVMService {
             highestFee: mostGas.map { sample.price.times($0.limit(for: sample).low) })
     }
 
-    func objection(to transfer: EVMTransfer, from payer: Payer) async throws -> SignerError? {
-        let sender = try EthereumAddress(payer.address.bytes)
+    /// A node estimates gas without a price, so it doesn't notice that the fee is missing.
+    func objection(
+        to transfer: EVMTransfer, from payer: Payer, having coins: Amount, like sample: FeeSample
+    ) async throws -> SignerError? {
+        let (sender, template) = (try EthereumAddress(payer.address.bytes), transfer.template)
+        let estimate: Gas.Estimate
         do throws(SignerError) {
-            _ = try await nodes.withFailover { node throws(SignerError) in
-                try await node.estimateGas(of: transfer.template, from: sender)
+            estimate = try await nodes.withFailover { node throws(SignerError) in
+                var estimate = Gas.Estimate(try await node.estimateGas(of: template, from: sender))
+                if template.tokenTransfer != nil {
+                    estimate.toNewAccount = await node.gas(ofPayingNewAccountLike: template, from: sender)
+                }
+                return estimate
             }
-            return nil
         } catch {
             guard error.isOfNode else { throw error }
             return error
         }
+        guard coins < template.value + sample.price.times(estimate.limit(for: template).low) else { return nil }
+        return SignerError(
+            .insufficientFunds, "insufficient funds: \(payer.address) can't cover this payment and its fee.",
+            hint: "fund that address with the chain's coin")
     }
 
     /// The estimate is nil if the node expects the transfer to fail.

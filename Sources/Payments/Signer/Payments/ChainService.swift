@@ -81,8 +81,10 @@ protocol ChainService: Sendable {
     ) throws -> (effect: [UInt8], transfer: Family.Transfer?)
 
     func feeSample(for transfer: Family.Transfer, from payer: Payer) async throws -> FeeSample
-    /// Why the node would refuse the transfer now; nil if it wouldn't.
-    func objection(to transfer: Family.Transfer, from payer: Payer) async throws -> SignerError?
+    /// Why the signer or the node would refuse the transfer now, if it were the only one; nil if neither would.
+    func objection(
+        to transfer: Family.Transfer, from payer: Payer, having coins: Amount, like sample: FeeSample
+    ) async throws -> SignerError?
     /// A transaction that the rules judge as they would the real one.
     func content(of transfer: Family.Transfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON
     func reserve(for transfer: Family.Transfer, from payer: Payer) async throws -> FeeReserve

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import Intent
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
@@ -32,6 +33,18 @@ extension ExpiringService {
     func quote(_ request: ExpiringQuoteRequest<Chain>, for payer: Payer) async throws -> ExpiringQuote<Chain> {
         try await nodes.withFailover { node throws(SignerError) in try await reader(of: node, for: payer).quote(request)
         }
+    }
+
+    /// It reads and builds what the payment would.
+    func objection(
+        to transfer: Chain.Transfer, from payer: Payer, having coins: Amount, like sample: FeeSample
+    ) async throws -> SignerError? {
+        let terms = try await nodes.withFailover { node throws(SignerError) in
+            try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
+        }
+        guard let objection = chain(of: payer).objection(to: transfer, on: terms) else { return nil }
+        guard !objection.isOf(.nodeUnavailable) else { throw objection }
+        return objection
     }
 
     /// All of one survey is from one node.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
 import PaymentEngine
 import PaymentJournal
 import SignerAPI
@@ -11,8 +12,8 @@ protocol ResolvedTransfer: AnyObject, Sendable {
     var effect: [UInt8] { get }
 
     func feeSample() async throws -> FeeSample
-    /// Why the node would refuse it now.
-    func objection() async throws -> SignerError?
+    /// Why the signer or the node would refuse it now.
+    func objection(having coins: Amount, like sample: FeeSample) async throws -> SignerError?
     /// The coins that the payer must have beside the amount.
     func reserve() async throws -> FeeReserve
     /// A transaction that the rules judge as they would the real one.
@@ -41,7 +42,9 @@ final class ChainTransfer<Service: ChainService>: ResolvedTransfer {
 
     func feeSample() async throws -> FeeSample { try await chain.service.feeSample(for: transfer, from: payer) }
 
-    func objection() async throws -> SignerError? { try await chain.service.objection(to: transfer, from: payer) }
+    func objection(having coins: Amount, like sample: FeeSample) async throws -> SignerError? {
+        try await chain.service.objection(to: transfer, from: payer, having: coins, like: sample)
+    }
 
     func reserve() async throws -> FeeReserve { try await chain.service.reserve(for: transfer, from: payer) }
 

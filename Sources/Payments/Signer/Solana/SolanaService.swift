@@ -188,13 +188,6 @@ struct SolanaService: ExpiringService {
         return Self.feeSample(for: transfer, on: terms)
     }
 
-    func objection(to transfer: SolanaTransfer, from payer: Payer) async throws -> SignerError? {
-        let terms = try await nodes.withFailover { node throws(SignerError) in
-            try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
-        }
-        return terms.failure.map(SignerError.init(expectedToFail:))
-    }
-
     private static func feeSample(for transfer: SolanaTransfer, on terms: SolanaChain.Terms) -> FeeSample {
         let price = SolanaChain.price(atMarket: terms.price, expiredCount: 0)
         return FeeSample(

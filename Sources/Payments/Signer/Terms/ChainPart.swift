@@ -27,6 +27,8 @@ struct ChainPart {
     private var sums: [Currency: Sum] = [:]
     private var hasNewIDs = false
     private var walletID: [UInt8]?
+    /// Read for the first ``objection(to:)``.
+    private var coins: Amount?
 
     init(_ chain: any PayingChain, _ chosen: ChainChoice.Chosen, firstRow: Int = 0) {
         self.chain = chain
@@ -60,8 +62,19 @@ struct ChainPart {
     }
 
     func use(of payable: ListCheck.Payable) throws -> WalletUse {
-        let content = payable.resolved.content(sums[payable.named.asset]?.sample ?? FeeSample(highestFee: nil))
+        let content = payable.resolved.content(sample(for: payable))
         return try payer.use(signing: content, walletID: walletID)
+    }
+
+    /// Asks the node about a row that was added.
+    mutating func objection(to payable: ListCheck.Payable) async throws -> SignerError? {
+        let held = if let coins { coins } else { try await balance(of: names.coin) }
+        coins = held
+        return try await payable.resolved.objection(having: held, like: sample(for: payable))
+    }
+
+    private func sample(for payable: ListCheck.Payable) -> FeeSample {
+        sums[payable.named.asset]?.sample ?? FeeSample(highestFee: nil)
     }
 
     /// Why the signer takes no new ids.

@@ -76,9 +76,9 @@ struct ListCheck: Sendable {
         list.rulesVersion = Int64(clamping: rules.version)
         list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
         for case (let place, .toPay(let payable, _, _, _)) in rows.enumerated() where askingNode {
-            guard let objection = try await payable.resolved.objection() else { continue }
+            guard let objection = try await parts[payable.place]?.objection(to: payable) else { continue }
             list.payments[place].forecast = SignerError.Cause.nodeRefused.rawValue
-            list.payments[place].explanation = objection.sentence
+            list.payments[place].explanation = objection.sentence + (objection.hint.map { " Hint: \($0)." } ?? "")
         }
         list.budgets = forecast.budgets
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {

@@ -76,11 +76,6 @@ struct TronService: ExpiringService {
         return FeeSample(limit: Amount(sample.feeLimit), highestFee: highestFee, tron: (sample, terms))
     }
 
-    func objection(to transfer: TronTransfer, from payer: Payer) async throws -> SignerError? {
-        try await feeSample(for: transfer, from: payer).tron?.terms.token?.trial.failure.map(
-            SignerError.init(expectedToFail:))
-    }
-
     func content(of transfer: TronTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
         let (block, now) = (
             TronBlock(id: [UInt8](repeating: 1, count: 32), number: 1, time: 0), context.clock.now.milliseconds

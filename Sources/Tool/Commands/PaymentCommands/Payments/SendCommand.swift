@@ -192,8 +192,10 @@ struct SendCommand: ToolCommand {
         _ given: PayoutPlan, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
         var plan = given
-        let refusals = try await client.refusals(
-            of: plan.items.filter(\.isDue).map(\.row), from: from, under: plan.terms)
+        // A correction that a person has yet to confirm would otherwise be a conflict, which no node is asked about.
+        var terms = plan.terms
+        terms.corrections = Set(plan.items.filter(\.entry.corrects).map(\.row.id))
+        let refusals = try await client.refusals(of: plan.items.filter(\.isDue).map(\.row), from: from, under: terms)
         plan.record(refusals: refusals)
         try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
         try plan.requireBalance()
