@@ -424,8 +424,9 @@ let tests: [Target] = [
     .tests(
         "HostGatewayTests",
         [
-            "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
-            "VectorKit", .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1, .nioPosix,
+            "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "ServerCredentials",
+            "Settings", "TAPNetwork", "VectorKit", .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1,
+            .nioPosix,
         ]),
     .tests(
         "ModelTests",

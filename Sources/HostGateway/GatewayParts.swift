@@ -100,7 +100,7 @@ struct GatewayParts {
         inbox = SharedInbox(store: store, enclave: enclave, gateway: identifier, log: file, notices: notices)
         proposals = SharedProposals(store: store, enclave: enclave, freeze: freeze, webhook: webhook)
         uploads = SharedUploads(store: store, lock: lock)
-        history = RulesHistory(store: store)
+        history = RulesHistory(store: store, lock: lock)
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
             history: history, hadKey: file?.last != nil)

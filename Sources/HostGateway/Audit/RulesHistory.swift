@@ -5,9 +5,11 @@ import Contract
 import GatewayAPI
 import Logging
 import Protocol
+import Synchronization
 
 /// Each version of the rules that an enclave of the fleet has held, with its approvals. The audit log has only their
-/// hashes. Nothing here is trusted: readers verify the approvals.
+/// hashes. Nothing here is trusted: readers verify the approvals. It also tells the lock which callers have
+/// been removed.
 ///
 /// As an actor, it blocks at most one thread on the disk.
 actor RulesHistory: StoreHolder {
@@ -19,19 +21,29 @@ actor RulesHistory: StoreHolder {
     nonisolated let kind = StoreKind.earlierRules
     nonisolated let revisions = PeerRevisions()
     private let store: Store
+    private let lock: GatewayLock
     /// nil if nothing can be kept.
     private let file: AppendedFile<RulesIndex.Version>?
-    private var index = RulesIndex()
-    private var recorded: (enclave: [UInt8], version: UInt64)?
+    private var index: RulesIndex
+    private var recorded: (enclave: [UInt8], rules: RulesIndex.Version)?
+    /// What the lock was last told about: the hash of the enclave's rules, and the number of versions.
+    private var told: (own: [UInt8]?, count: Int)?
     /// The enclave's last rules, until the disk has them.
     private var unsaved: [UInt8]?
     private var hasWarnedOfRoom = false
 
-    init(store: Store) {
+    init(store: Store, lock: GatewayLock) {
         let file = store.files?.earlierRules
         self.store = store
+        self.lock = lock
         self.file = file?.isOpen == true ? file : nil
+        var index = RulesIndex()
         for line in file?.content ?? [] { index.add(line.summary, at: line.range) }
+        self.index = index
+        // The ports open before the enclave has been asked.
+        var access = CallerAccess(ended: store.files?.endedTokens.content ?? EndedTokens())
+        access.suspend(index.latestRemovals)
+        lock.callers.withLock { [access] in $0 = access }
     }
 
     var hashes: [[UInt8]] { index.lines.map(\.version.hash) }
@@ -41,21 +53,56 @@ actor RulesHistory: StoreHolder {
         (index.lines.count, index.lines.indices.contains(place) ? file?.read(index.lines[place].range) : nil)
     }
 
-    /// Records the enclave's rules if they are new.
-    func note(_ info: EnclaveInfo, of enclave: any EnclaveAccess) async {
-        guard file != nil, let version = info.rules?.version else { return }
-        save()
-        if let recorded, recorded == (info.enclaveIdentifier, version) { return }
+    /// Records the enclave's rules if they are new, and ends the access of the callers that are gone.
+    ///
+    /// - Parameter info: nil if the enclave doesn't respond.
+    func note(_ info: EnclaveInfo?, of enclave: any EnclaveAccess) async {
+        guard file != nil else { return }
+        saveRules()
+        tellLock(own: await record(info, of: enclave))
+    }
+
+    /// - Returns: the enclave's rules; nil if it has none, or doesn't respond.
+    private func record(_ info: EnclaveInfo?, of enclave: any EnclaveAccess) async -> RulesIndex.Version? {
+        guard let info, let version = info.rules?.version else { return nil }
+        if let recorded, recorded.enclave == info.enclaveIdentifier, recorded.rules.number == Int64(clamping: version) {
+            return recorded.rules
+        }
         guard let text = try? await enclave.ask(.rules, NoFields(), requestIdentifier: EnclaveWatcher.identifier),
-            RulesIndex.Version(line: text.json) != nil
-        else { return }
-        recorded = (info.enclaveIdentifier, version)
+            let rules = RulesIndex.Version(line: text.json)
+        else { return nil }
+        recorded = (info.enclaveIdentifier, rules)
         unsaved = text.json
-        save()
+        saveRules()
+        return rules
+    }
+
+    /// A gateway whose enclave has no rules still serves its peers' audit logs, so it goes by their rules.
+    private func tellLock(own: RulesIndex.Version?) {
+        if let told, told.own == own?.hash, told.count == index.lines.count { return }
+        told = (own?.hash, index.lines.count)
+        guard let own else {
+            let removals = index.latestRemovals
+            return lock.callers.withLock { $0.suspend(removals) }
+        }
+        let (removals, tokens) = (index.removals(under: own), lock.holders)
+        let before = lock.callers.withLock { $0.ended }
+        lock.callers.withLock { $0.end(removals, among: tokens) }
+        if lock.callers.withLock({ $0.ended }) != before { saveEndedTokens() }
     }
 
     func save() {
+        saveRules()
+        saveEndedTokens()
+    }
+
+    private func saveRules() {
         if let line = unsaved, keep(line) { unsaved = nil }
+    }
+
+    private func saveEndedTokens() {
+        let ended = lock.callers.withLock { $0.ended }
+        store.write(to: store.files?.endedTokens) { try $0.write(ended) }
     }
 
     /// - Returns: whether the file has the line now.

@@ -3,6 +3,7 @@
 
 import Contract
 import Protocol
+import TextFormats
 
 /// Which versions of the rules `AUDIT_FILE.rules` has, and where. Gateways that have the same ones list them in the
 /// same order, however they arrived.
@@ -12,16 +13,21 @@ struct RulesIndex: Sendable {
         static let mostBytes = 8 * Limits.rulesBytes
 
         let number: Int64
+        /// Their names.
+        let callers: [String]
         /// Of the whole line. A gateway can't verify approvals, so forged ones must not keep the real ones out.
         let hash: [UInt8]
 
         init?(line: [UInt8]) {
             guard !line.contains(UInt8(ascii: "\n")),
                 let document = try? JSONBody(answer: line, RulesCalls.held)[RulesCalls.document],
-                let number = try? JSONNode(parsing: Array(document.utf8)).object().required("version")
-                    .number(in: 0...(1 << 53))
+                let body = try? JSONNode(parsing: Array(document.utf8)).object(),
+                let number = try? body.required("version").number(in: 0...(1 << 53))
             else { return nil }
             self.number = Int64(number)
+            // An enclave accepts no rules whose callers can't be read.
+            let listed = (try? body.required("callers").elements(atMost: 256)) ?? []
+            callers = listed.compactMap { try? $0.object().required("name").string() }.filter(\.isPlainName)
             hash = line.sha256
         }
 
@@ -49,6 +55,19 @@ struct RulesIndex: Sendable {
         lines.insert((version, range), at: previous.map { $0 + 1 } ?? 0)
         byteCount += range.count
     }
+
+    /// The callers that earlier versions had, and this one doesn't.
+    func removals(under rules: Version) -> CallerAccess.Removals {
+        var removals: CallerAccess.Removals = [:]
+        for (earlier, _) in lines where earlier.number < rules.number {
+            for name in earlier.callers { removals[name] = earlier.number }
+        }
+        for name in rules.callers { removals[name] = nil }
+        return removals
+    }
+
+    /// The same for the highest version.
+    var latestRemovals: CallerAccess.Removals { lines.last.map { removals(under: $0.version) } ?? [:] }
 
     /// The positions of the versions that only a peer has.
     func missing(among theirs: [[UInt8]]) -> [Int] { theirs.indices.filter { !hashes.contains(theirs[$0]) } }

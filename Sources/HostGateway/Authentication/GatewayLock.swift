@@ -35,6 +35,8 @@ final class GatewayLock: ServiceLifecycle.Service {
     private static let mostClients = 65_536
 
     let sessions = PasskeySessions()
+    /// ``RulesHistory`` keeps it current.
+    let callers = Mutex(CallerAccess())
 
     private let settings: LockSettings
     private let logger: Logger
@@ -67,9 +69,12 @@ final class GatewayLock: ServiceLifecycle.Service {
     var tokenCount: Int? { tokens.withLock { $0?.read.holders.count } }
 
     /// Empty without a file of tokens.
+    var holders: [TokensFile<Role>.Holder] { tokens.withLock { $0?.read.holders } ?? [] }
+
+    /// Those whose tokens work.
     var invitees: [Invitee] {
-        let holders = tokens.withLock { $0?.read.holders } ?? []
-        return holders.map { Invitee(name: $0.name, role: $0.role) }
+        let access = callers.withLock { $0 }
+        return holders.filter { !access.refuses($0) }.map { Invitee(name: $0.name, role: $0.role) }
     }
 
     /// Lets a request in, before its body is read.
@@ -90,13 +95,16 @@ final class GatewayLock: ServiceLifecycle.Service {
                 .badToken, message: "The gateway doesn't recognize this access token.",
                 hint: "ask the gateway's operator for a new token")
         }
+        guard !holder.hasEnded else { throw .removedCaller }
         guard roles.contains(holder.role) else { throw RequestError(refusing: holder.role, on: route, for: roles) }
         return .token(Invitee(name: holder.name, role: holder.role))
     }
 
-    private func holder(of token: Substring) -> (name: String, role: Role)? {
-        if let holder = tokens.withLock({ $0?.read })?.holder(of: token) { return (holder.name, holder.role) }
-        return sessions.name(ofToken: token, at: Moment.now.milliseconds).map { ("\($0) (passkey)", .approver) }
+    private func holder(of token: Substring) -> (name: String, role: Role, hasEnded: Bool)? {
+        if let holder = tokens.withLock({ $0?.read })?.holder(of: token) {
+            return (holder.name, holder.role, callers.withLock { $0.refuses(holder) })
+        }
+        return sessions.name(ofToken: token, at: Moment.now.milliseconds).map { ("\($0) (passkey)", .approver, false) }
     }
 
     private static var now: Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }
@@ -163,6 +171,10 @@ final class GatewayLock: ServiceLifecycle.Service {
 }
 
 extension RequestError {
+    static let removedCaller = RequestError(
+        .badToken, message: "This access token no longer works, because the members removed its caller from the rules.",
+        hint: "ask the gateway's operator for a new token with the name of your caller")
+
     static let tokenRequired = RequestError(
         .tokenRequired, message: "This call requires an access token.",
         hint: "send the header Authorization: Bearer TOKEN; renclave reads the token from RENCLAVE_TOKEN_FILE or "

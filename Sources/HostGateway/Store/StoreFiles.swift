@@ -29,10 +29,13 @@ struct StoreFiles: Sendable {
     let peerUploads: MirroredFile<UploadList>
     let earlierRules: AppendedFile<RulesIndex.Version>
     let warnings: MirroredFile<SentWarnings>
+    let endedTokens: MirroredFile<EndedTokens>
     /// What to log about the faults, once there is a logger.
     private(set) var reports: [(level: Logger.Level, message: String)] = []
 
-    var all: [any StoreFile] { [freezes, inbox, proposals, uploads, peerUploads, earlierRules, warnings] }
+    var all: [any StoreFile] {
+        [freezes, inbox, proposals, uploads, peerUploads, earlierRules, warnings, endedTokens]
+    }
 
     /// - Throws: if a kind's loss prevents a start.
     init(beside auditFile: String) throws(FileProblem) {
@@ -44,6 +47,7 @@ struct StoreFiles: Sendable {
         peerUploads = MirroredFile(.peerUploads, beside: auditFile)
         earlierRules = AppendedFile(.earlierRules, beside: auditFile)
         warnings = MirroredFile(.warnings, beside: auditFile)
+        endedTokens = MirroredFile(.endedTokens, beside: auditFile)
         for file in all {
             guard let saving = file.kind.saving else { continue }
             for fault in file.faults { reports.append(try saving.report(of: fault)) }

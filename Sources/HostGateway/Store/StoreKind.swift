@@ -25,6 +25,8 @@ enum StoreKind: CaseIterable, Sendable {
     case reports
     /// ``SentWarnings``: by subject, until a reminder is due.
     case warnings
+    /// ``EndedTokens``: by the token's hash. Nothing is ever removed.
+    case endedTokens
 
     /// How data gets from one gateway to another.
     enum Sharing: Equatable {
@@ -62,6 +64,8 @@ enum StoreKind: CaseIterable, Sendable {
         case .grantOffers, .passkeyOffers, .reports, .warnings: .onReading
         // They are for the members who unlock one instance.
         case .rulesOffers: .never
+        // Each gateway has its own token file, and learns of a removal from the rules.
+        case .endedTokens: .never
         }
     }
 
@@ -89,6 +93,10 @@ enum StoreKind: CaseIterable, Sendable {
                     + "who needs to upload again")
         case .peerUploads: .salvaging(".uploads.peers", "the peers' uploads", remedy: "fetching them again")
         case .warnings: .salvaging(".warnings", "sent warnings", remedy: "some may be sent again")
+        case .endedTokens:
+            .salvaging(
+                ".revoked", "the tokens of removed callers",
+                remedy: "revoking again every token that has the name of a removed caller")
         case .earlierRules:
             Saving(
                 suffix: ".rules", noun: "earlier rules",

@@ -50,9 +50,9 @@ final class EnclaveWatcher: EnclaveObserver {
 
     private func note(_ info: EnclaveInfo?) async {
         if let info { sessions.note(rulesVersion: info.rules?.version ?? 0) }
+        await history.note(info, of: enclave)
         await inbox.note(info?.rules)
         await proposals.reconcile(with: info)
-        if let info { await history.note(info, of: enclave) }
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

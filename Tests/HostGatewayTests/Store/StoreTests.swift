@@ -94,7 +94,9 @@ struct StoreTests {
     }
 
     @Test("the table has every kind that clients add to")
-    func complete() { #expect(Self.rows.map(\.kind) == StoreKind.allCases.filter { $0 != .warnings }) }
+    func complete() {
+        #expect(Self.rows.map(\.kind) == StoreKind.allCases.filter { $0 != .warnings && $0 != .endedTokens })
+    }
 
     @Test("a restart keeps exactly the kinds that have files", arguments: rows)
     func restart(_ row: Row) async throws {

@@ -140,6 +140,9 @@ struct StatusCommand: ToolCommand {
         }
         let ends = fleet.members.compactMap { $0.status?.enclave?.rulesValidUntil }
         if let end = ends.max() { session.warnIfRulesEnd(at: end) }
+        for status in fleet.members.compactMap(\.status) where !json {
+            await status.unconnectedTokenWarnings(in: session).forEach(session.output.remark)
+        }
         try recording.get()
         if let file, let former = file.formerMembers(under: file.head.checked) {
             session.output.remark("Warning: \(former.sentence) \(FormerMembers.wayOut)")

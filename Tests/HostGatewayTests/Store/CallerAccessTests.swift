@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Foundation
+import ServerCredentials
+import Testing
+import VectorKit
+
+@testable import HostGateway
+
+@Suite("the tokens of removed callers")
+struct CallerAccessTests {
+    private typealias Token = TokensFile<Role>.Holder
+
+    private static func token(_ name: String, _ byte: UInt8, _ role: Role = .seed) -> Token {
+        Token(name: name, role: role, hash: [UInt8](repeating: byte, count: 32))
+    }
+
+    private let old = token("payouts", 1)
+    private let renewed = token("payouts", 2)
+
+    private func version(_ number: Int, _ callers: String...) throws -> RulesIndex.Version {
+        let list = callers.map { #"{\"name\":\"\#($0)\"}"# }.joined(separator: ",")
+        let approval = #"{"member_alias":"carol","signature":"\#(String(repeating: "01", count: 64))"}"#
+        let line = #"{"document":"{\"version\":\#(number),\"callers\":[\#(list)]}","approvals":[\#(approval)]}"#
+        return try #require(RulesIndex.Version(line: Array(line.utf8)))
+    }
+
+    private func accessAfterRemoval() -> CallerAccess {
+        var access = CallerAccess()
+        access.end(["payouts": 1], among: [old])
+        return access
+    }
+
+    @Test("a caller counts as removed only if an earlier version had it, and the given one doesn't")
+    func removals() throws {
+        let versions = try [version(1, "a", "b"), version(2, "a", "b", "c"), version(3, "c"), version(4, "a", "d")]
+        var index = RulesIndex()
+        for each in versions.reversed() { index.add(each, at: 0..<1) }
+        #expect(index.removals(under: versions[1]).isEmpty)
+        #expect(index.removals(under: versions[2]) == ["a": 2, "b": 2])
+        #expect(index.latestRemovals == ["b": 2, "c": 3])
+    }
+
+    @Test("a removal ends only the seed tokens with the caller's name")
+    func onlyItsOwn() {
+        let tokens = [old, Self.token("payouts", 3, .member), Self.token("refunds", 4)]
+        var access = CallerAccess()
+        access.end(["payouts": 1], among: tokens)
+        #expect(tokens.map { access.refuses($0) } == [true, false, false])
+    }
+
+    @Test("the name can get a new token, and its return to the rules doesn't revive the old one")
+    func returning() {
+        var access = accessAfterRemoval()
+        for removals: CallerAccess.Removals in [["payouts": 1], [:]] {
+            access.end(removals, among: [old, renewed])
+            #expect(access.refuses(old) && !access.refuses(renewed))
+        }
+        access.end(["payouts": 1], among: [old, renewed])
+        #expect(access.refuses(renewed))
+    }
+
+    @Test("a second removal ends the new token, even if the gateway missed the caller's return")
+    func removedAgain() {
+        var access = accessAfterRemoval()
+        access.end(["payouts": 3], among: [renewed])
+        #expect(access.refuses(renewed))
+    }
+
+    @Test("rules that only a peer has shown end no token for good")
+    func suspension() {
+        var access = CallerAccess()
+        access.suspend(["payouts": 1])
+        #expect(access.refuses(old))
+        access.end([:], among: [old])
+        #expect(!access.refuses(old))
+    }
+
+    @Test("a damaged file revokes the name's tokens again")
+    func damaged() throws {
+        let ended = accessAfterRemoval().ended
+        let lines = ended.lines
+        #expect(EndedTokens(head: lines[0], lines: Array(lines.dropFirst())) == ended)
+        var access = CallerAccess(ended: EndedTokens(salvaging: Array(lines.dropFirst(2))))
+        access.suspend(["payouts": 1])
+        #expect(access.refuses(old))
+    }
+
+    @Test("the file of version 37 still refuses its token, and is written the same")
+    func sample() throws {
+        let bytes = try Data(contentsOf: Vectors.ownFolder.appending(path: "files/37/audit.jsonl.revoked"))
+        let lines = [UInt8](bytes).split(separator: UInt8(ascii: "\n")).map { Array($0) }
+        let ended = try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst())))
+        let hash = try #require(ended.hashes.first)
+        #expect(CallerAccess(ended: ended).refuses(Token(name: "payouts", role: .seed, hash: hash)))
+        #expect(ended.removals == ["payouts": 1] && ended.lines == lines)
+    }
+}
