@@ -125,6 +125,7 @@ let web: [Target] = [
     .module("Web/GatewayAPI", ["Contract", "Protocol", "TextFormats"]),
     .module("Web/HTTPClient", [.nioCore, .nioHTTP1, .nioPosix, .nioSSL]),
     .module("Web/URLText"),
+    .module("Web/CArguments"),
     .module("Web/Decimals"),
     .module("Web/LocalServer", ["Contract", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle]),
     .module("Web/Prometheus", ["TextFormats", .coreMetrics], optimized: .always),
@@ -149,8 +150,8 @@ let gateway: [Target] = [
     .program(
         "Programs/renclave-host",
         [
-            "HostGateway", "ProcessStart", "Protocol", "Settings", "StructuredLog", .argumentParser, .logging, .nioCore,
-            .nioPosix, .serviceLifecycle, .unixSignals,
+            "CArguments", "HostGateway", "ProcessStart", "Protocol", "Settings", "StructuredLog", .argumentParser,
+            .logging, .nioCore, .nioPosix, .serviceLifecycle, .unixSignals,
         ]),
 ]
 
@@ -379,8 +380,8 @@ let tool: [Target] = [
             "ApproverCommands", "CommandKit", "ExpertCommands", "GatewayAccess", "MemberCommands", "OperatorCommands",
             "PaymentCommands", "Protocol", "SandboxCommands", .argumentParser,
         ], optimized: .never),
-    .program("Programs/renclave", ["CommandKit", "RootCommand", "Session"]),
-    .program("Programs/genesis_key_generator", ["CommandKit", "ExpertCommands", "Session"]),
+    .program("Programs/renclave", ["CArguments", "CommandKit", "RootCommand", "Session"]),
+    .program("Programs/genesis_key_generator", ["CArguments", "CommandKit", "ExpertCommands", "Session"]),
 ]
 
 /// `swift build --product` takes one executable, and a core would idle at the end of each. So `scripts/build.sh` first

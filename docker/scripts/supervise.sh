@@ -8,6 +8,14 @@
 #   supervise.sh COMMAND [ARGUMENT…]
 set -uo pipefail
 
+# A URL can contain a secret, and other users can see this script's arguments while it runs, but not its environment.
+if [[ $* == *://* ]]; then
+    SUPERVISED_COMMAND=${*@Q} exec "$BASH" "$0"
+elif (($# == 0)); then
+    eval "set -- ${SUPERVISED_COMMAND:-}"
+    unset SUPERVISED_COMMAND
+fi
+
 say() { printf 'supervise: %s\n' "$*" >&2; }
 
 # The files of cgroup v2, then those of v1.

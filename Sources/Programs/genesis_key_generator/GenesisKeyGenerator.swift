@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CArguments
 import CommandKit
 import ExpertCommands
 import Glibc
@@ -11,6 +12,7 @@ import Session
 enum GenesisKeyGenerator {
     static func main() async {
         let arguments = Array(CommandLine.arguments.dropFirst())
+        renclave_hide_urls()
         exit(await KeyGeneratorCommand.run(commandLine: arguments, in: .process()).rawValue)
     }
 }

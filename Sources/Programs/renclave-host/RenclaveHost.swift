@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CArguments
 import HostGateway
 import Logging
 import NIOCore
@@ -17,6 +18,9 @@ import Glibc
 @main
 enum RenclaveHost {
     static func main() async {
+        // This makes the copy that the parser reads.
+        _ = CommandLine.arguments
+        renclave_hide_urls()
         let flags = CommandLineFlags.parse(HostFlags.self)
         let settings: GatewaySettings
         let audit: AuditFile?

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CArguments
 import CommandKit
 import Glibc
 import RootCommand
@@ -11,6 +12,7 @@ import Session
 enum Renclave {
     static func main() async {
         let arguments = Array(CommandLine.arguments.dropFirst())
+        renclave_hide_urls()
         exit(await RenclaveCommand.run(arguments, in: .process()).rawValue)
     }
 }

@@ -66,6 +66,14 @@ def test_the_engine_gets_arguments_unchanged_and_no_secret_in_its_own(laptop):
         str(laptop.documents), *(f"{laptop.home}/.local/{name}/renclave" for name in ("share", "state"))}
 
 
+def test_a_url_reaches_the_tool_but_not_the_engines_arguments(folder):
+    laptop, typed = Laptop(folder, "sh"), ["send", "", 'a "b" $HOME *', "--signer", "http://127.0.0.1:1/secret-token/"]
+    with (folder / "bin/docker").open("a") as engine:
+        engine.write('for line; do :; done\nsh -c "printf \'%s\\n\' ${line#exec /app/bin/renclave}"\n')
+    assert laptop.run(*typed).stdout.splitlines() == typed
+    assert "secret-token" not in laptop.record.read_text() and "RENCLAVE_ARGUMENT_5" in laptop.passed()[0]
+
+
 @pytest.mark.parametrize("variable", ["RENCLAVE_SERVER_POLICY", "RENCLAVE_POLICY"])
 def test_an_image_of_any_architecture_can_read_the_measurements_of_a_release(laptop, variable):
     (laptop.documents / "release.json").touch()
@@ -84,8 +92,8 @@ def test_a_line_typed_in_the_shell_has_a_terminal_only_without_a_pipe_or_a_file(
 
     assert not has_terminal("{renclave} caller create payouts > caller.json")
     assert not has_terminal("echo passphrase | {renclave} join treasury --passphrase-file -")
-    assert has_terminal("""{renclave} 0x0010 1.50 1kb a,b --url=http://a:1 'say "é"' ''""")
-    assert laptop.passed()[1] == ["0x0010", "1.50", "1kb", "a,b", "--url=http://a:1", 'say "é"', ""]
+    assert has_terminal("""{renclave} 0x0010 1.50 1kb a,b --url=http:/a:1 'say "é"' ''""")
+    assert laptop.passed()[1] == ["0x0010", "1.50", "1kb", "a,b", "--url=http:/a:1", 'say "é"', ""]
 
 
 def test_what_cannot_work_is_refused_before_the_engine_starts(laptop):

@@ -71,7 +71,7 @@ class Readers:
         with subprocess.Popen(command, env=self.environment("payouts"), cwd=self.home("payouts"),
                               stdout=subprocess.PIPE, text=True) as signer:
             try:
-                self.placeholders["--signer SIGNER"] = f"--signer {signer.stdout.readline().strip()}"
+                self.placeholders["=SIGNER"] = f"={signer.stdout.readline().strip()}"
                 assert '"INV-0001" was mined' in self.follow("renclave send")
             finally:
                 signer.terminate()
