@@ -3,15 +3,21 @@
 
 #include "CPostgres.h"
 
+#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 // From libpq-fe.h, whose ABI is fixed for libpq.so.5. Declaring them here spares every build that package.
 enum { CONNECTION_OK = 0, PGRES_COMMAND_OK = 1, PGRES_TUPLES_OK = 2, PGRES_PIPELINE_SYNC = 10 };
 enum { DIAG_SQLSTATE = 'C', DIAG_MESSAGE = 'M' };
+typedef struct {
+    char *keyword, *variable, *compiled, *value, *label, *character;
+    int size;
+} PQconninfoOption;
 
 #define FUNCTIONS(F)                                                                                                   \
     F(void *, PQconninfoParse, (const char *, char **))                                                                \
@@ -81,17 +87,53 @@ static void record_notice(void *context, const char *message) {
     ((renclave_postgres *)context)->has_notice = true;
 }
 
+// What the URL says, or else libpq's environment variable; NULL if neither does.
+static const char *setting(const PQconninfoOption *options, const char *keyword, const char *variable) {
+    for (; options->keyword; options++) {
+        if (strcmp(options->keyword, keyword) == 0 && options->value) return options->value;
+    }
+    return getenv(variable);
+}
+
+// Whether each host in a list with commas is a Unix socket or a loopback address.
+static bool are_local(const char *hosts) {
+    while (hosts && *hosts) {
+        size_t length = strcspn(hosts, ",");
+        char host[sizeof "127.255.255.255"] = "";
+        if (length < sizeof host) memcpy(host, hosts, length);
+        struct in_addr address;
+        bool is_socket = length == 0 || *hosts == '/' || *hosts == '@';
+        bool is_loopback = strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 ||
+                           (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
+        if (!is_socket && !is_loopback) return false;
+        hosts += length + (hosts[length] == ',');
+    }
+    return true;
+}
+
+// Without a mode, libpq verifies no server, and even accepts one without TLS. A service file can name any host.
+static bool must_verify(const PQconninfoOption *options) {
+    if (setting(options, "sslmode", "PGSSLMODE")) return false;
+    return setting(options, "service", "PGSERVICE") || !are_local(setting(options, "host", "PGHOST")) ||
+           !are_local(setting(options, "hostaddr", "PGHOSTADDR"));
+}
+
 renclave_postgres_status renclave_postgres_connect(renclave_postgres *c, const char *url, bool writes) {
     if (!load(c)) return RENCLAVE_POSTGRES_NO_LIBRARY;
     void *parsed = c->PQconninfoParse(url, NULL);
     if (!parsed) return RENCLAVE_POSTGRES_BAD_URL;
+    bool verifies = must_verify(parsed);
     c->PQconninfoFree(parsed);
-    // The URL overrides what comes before it.
+    // The URL overrides what comes before it. libpq skips a key without a value.
     const char *keys[] = {
-        "connect_timeout", "fallback_application_name", "target_session_attrs", "dbname", "client_encoding", NULL};
-    const char *values[] = {"5", "renclave", writes ? "read-write" : "any", url, "UTF8", NULL};
+        "connect_timeout", "fallback_application_name", "target_session_attrs", "sslmode", "dbname", "client_encoding",
+        NULL};
+    const char *values[] = {
+        "5", "renclave", writes ? "read-write" : "any", verifies ? "verify-full" : NULL, url, "UTF8", NULL};
     c->server = c->PQconnectdbParams(keys, values, 1);
-    if (c->PQstatus(c->server) != CONNECTION_OK) return RENCLAVE_POSTGRES_LOST;
+    if (c->PQstatus(c->server) != CONNECTION_OK) {
+        return verifies ? RENCLAVE_POSTGRES_NO_VERIFIED_SERVER : RENCLAVE_POSTGRES_LOST;
+    }
     c->PQsetNoticeProcessor(c->server, record_notice, c);
     return c->PQsetnonblocking(c->server, 1) == 0 ? RENCLAVE_POSTGRES_OK : RENCLAVE_POSTGRES_LOST;
 }

@@ -264,6 +264,20 @@ def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):
     assert payer.payment("fi\0rst")["reason"] == "unknown_payment" and "unusable" not in payer.log()
 
 
+@pytest.mark.parametrize(("settings", "place", "is_verified"), [
+    ("", "db.invalid:{port}/postgres?hostaddr=127.0.0.1", True),
+    ("PGHOST=db.invalid", "/postgres?hostaddr=127.0.0.1&port={port}", True),
+    ("", "db.invalid:{port}/postgres?hostaddr=127.0.0.1&sslmode=prefer", False),
+    ("", "localhost:{port},127.0.0.1:{port}/postgres", False),
+])
+def test_a_server_on_another_host_is_verified_unless_the_url_names_a_mode(office, postgres, settings, place,
+                                                                          is_verified):
+    """`hostaddr` keeps the connection on this machine. Only a server that is accepted gets to check the password."""
+    url = f"postgresql://signer:wrong@{place.format(port=postgres.port)}"
+    said = " ".join(office.trial.run("", f"{settings} renclave payments --state '{url}'", 1).stderr.split())
+    assert ("?sslrootcert=FILE" in said, "password authentication failed" in said) == (is_verified, not is_verified)
+
+
 @pytest.mark.parametrize(("url", "words"), [
     ("postgresql://signer:hunter2@127.0.0.1:{port}/postgres", "password authentication failed"),
     ("postgresql://signer:hunter2@127.0.0.1:{closed}/postgres", "Connection refused"),

@@ -17,6 +17,8 @@ typedef enum {
     RENCLAVE_POSTGRES_NO_LIBRARY,
     // It has no message, because libpq's would quote the URL with its password.
     RENCLAVE_POSTGRES_BAD_URL,
+    // Connecting has failed, for any reason, with the verification that the URL didn't ask for.
+    RENCLAVE_POSTGRES_NO_VERIFIED_SERVER,
     // The server has refused a statement.
     RENCLAVE_POSTGRES_REFUSED,
     // After these two, the connection must be closed.
@@ -28,7 +30,8 @@ typedef enum {
 renclave_postgres *renclave_postgres_new(int milliseconds);
 void renclave_postgres_free(renclave_postgres *connection);
 
-// With `writes`, it takes the first of the URL's hosts that accepts writes.
+// With `writes`, it takes the first of the URL's hosts that accepts writes. Unless the URL or PGSSLMODE names an
+// `sslmode`, a server on another machine must have a valid certificate for its host name.
 renclave_postgres_status renclave_postgres_connect(renclave_postgres *connection, const char *url, bool writes);
 
 // Runs several statements that have no parameters.

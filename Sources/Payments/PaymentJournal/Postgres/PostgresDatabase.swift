@@ -249,6 +249,12 @@ import Session
         return PostgresDialect.column(bytes, ofType: unsafe renclave_postgres_type(handle, place))
     }
 
+    /// What libpq says about the last failure, on one line.
+    private var message: String {
+        let lines = unsafe String(cString: renclave_postgres_message(handle)).split(separator: "\n")
+        return lines.filter { !$0.hasPrefix("\t") }.joined(separator: "; ").cut(toScalars: 400)
+    }
+
     /// - Parameter fault: that of the statement, which leaves the connection usable.
     private func check(_ status: renclave_postgres_status, fault: JournalFault = .constraint) throws(JournalFault) {
         let cause: String
@@ -258,6 +264,10 @@ import Session
             cause = "libpq.so.5 cannot be loaded; install the libpq5 package, 14 or later"
         case RENCLAVE_POSTGRES_BAD_URL: cause = "its URL is not valid; percent-encode any special characters in it"
         case RENCLAVE_POSTGRES_TIMED_OUT: cause = "the server has not responded for \(Self.timeLimitSeconds) seconds"
+        case RENCLAVE_POSTGRES_NO_VERIFIED_SERVER:
+            cause =
+                "\(message). The URL has no sslmode, so the server's certificate must be valid. To name its CA, add "
+                + "?sslrootcert=FILE to the URL. To skip verification on a network that you trust, add ?sslmode=prefer"
         default:
             // These are `unique_violation`, `division_by_zero` and `disk_full`.
             let state = unsafe String(cString: renclave_postgres_sqlstate(handle))
@@ -266,8 +276,7 @@ import Session
                 loss = .full
                 throw .full
             }
-            let lines = unsafe String(cString: renclave_postgres_message(handle)).split(separator: "\n")
-            cause = lines.filter { !$0.hasPrefix("\t") }.joined(separator: "; ").cut(toScalars: 400)
+            cause = message
         }
         loss = .disconnected(cause)
         throw .disconnected(cause)
