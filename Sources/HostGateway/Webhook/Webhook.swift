@@ -45,7 +45,10 @@ final class Webhook: ServiceLifecycle.Service {
     )
         throws(FileProblem)
     {
-        _ = try settings.secret()
+        // Refusing to start would stop the payments of a server whose receiver can read this secret.
+        if try settings.secret()?.isStandardBase64 == false {
+            logger.error("the secret in WEBHOOK_SECRET_FILE \(WebhookSecret.wrongAlphabet)")
+        }
         target = try settings.target()
         console = try settings.console.address()
         self.settings = settings

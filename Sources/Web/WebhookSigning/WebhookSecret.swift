@@ -14,6 +14,13 @@ package struct WebhookSecret: Sendable, CustomReflectable {
         two such lines
         """
 
+    /// Completes a sentence about a file that isn't ``isStandardBase64``.
+    package static let wrongAlphabet =
+        """
+        is in URL-safe or unpadded base64, so the Standard Webhooks libraries would reject every event. Replace - \
+        with + and _ with /, and pad it with = to a multiple of four characters after whsec_. The key stays the same
+        """
+
     private let keys: [[UInt8]]
     /// False for URL-safe or unpadded base64, which the libraries of Standard Webhooks refuse or read as another key.
     package let isStandardBase64: Bool

@@ -7,7 +7,6 @@ import re
 import subprocess
 
 from evm import DOLLAR
-from instances import wait_until
 from payer import ANN, BEN
 
 
@@ -72,7 +71,8 @@ def test_a_path_for_solana_is_refused_with_its_real_cause(payer):
     assert "only a wallet's first address pays" in payer.office.trial.run(payer.gateway.url, command, 1).stderr
 
 
-def test_a_webhook_secret_that_libraries_cannot_read_gives_a_warning(office, payer):
+def test_a_webhook_secret_that_libraries_cannot_read_stops_the_signer(office, payer):
     office.trial.write("url-safe", "whsec_" + "_" * 32)
-    payer.start("--webhook", "http://127.0.0.1:1", "--webhook-secret-file", "url-safe")
-    wait_until("it warns", lambda: "URL-safe" in (office.folder / "signer.log").read_text())
+    command = (f"renclave signer --type hot --data a --node {payer.node.url} --state none --listen 127.0.0.1:0 "
+               "--webhook http://127.0.0.1:1 --webhook-secret-file url-safe")
+    assert "URL-safe" in office.trial.run(payer.gateway.url, command, 2).stderr

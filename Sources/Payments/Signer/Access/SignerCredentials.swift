@@ -72,10 +72,8 @@ package struct SignerCredentials: Sendable {
             guard let secret = WebhookSecret(file: try MemberFiles.read(file, "webhook secret", in: session)) else {
                 throw CommandFailure.misuse("The file in --webhook-secret-file \(WebhookSecret.rule).")
             }
-            if !secret.isStandardBase64 {
-                session.reporter.remark(
-                    "Warning: The webhook secret is in URL-safe or unpadded base64, which standard libraries can't "
-                        + "read. Replace - with + and _ with /, and pad it with =. The key stays the same.")
+            guard secret.isStandardBase64 else {
+                throw CommandFailure.misuse("The secret in --webhook-secret-file \(WebhookSecret.wrongAlphabet).")
             }
             return secret
         }
