@@ -8,8 +8,12 @@ import shutil
 from people import Person
 
 
-def test_join_says_that_the_loss_of_key_or_passphrase_loses_the_share(homes):
-    assert "If you lose either" in Person("dave", homes).run(None, "join", "treasury", "--name", "dave").stderr
+def test_join_without_a_terminal_creates_a_key_only_if_told_about_its_passphrase(homes):
+    dave, join = Person("dave", homes), ("join", "other", "--name", "dave")
+    (dave.home / "dave.pub").unlink()
+    assert "--no-passphrase" in dave.run(None, *join, code=2).stderr
+    assert not [*dave.home.rglob("other/*")]
+    assert "If you lose either" in dave.run(None, *join, "--no-passphrase").stderr
 
 
 def test_key_show_finds_the_key_without_opening_the_secret(homes):

@@ -53,7 +53,8 @@ struct KeyGenerateCommandTests {
     func directory() async throws {
         let path = folder.path(of: "keys")
         for name in ["alice", "bob"] {
-            #expect(await RecordedSession.run(["key", "generate", name, "--directory", path]).status == .done)
+            let line = ["key", "generate", name, "--no-passphrase", "--directory", path]
+            #expect(await RecordedSession.run(line).status == .done)
         }
         #expect(try folder.permissions("keys") == 0o700)
         #expect(try folder.text("keys/alice.pub") != folder.text("keys/bob.pub"))
@@ -61,18 +62,20 @@ struct KeyGenerateCommandTests {
 
     @Test("missing parent directories are created, and a file in their place is an error")
     func nested() async throws {
-        let line = ["key", "generate", "alice", "--directory", folder.path(of: "p/q/r")]
+        let line = ["key", "generate", "alice", "--no-passphrase", "--directory", folder.path(of: "p/q/r")]
         #expect(await RecordedSession.run(line).status == .done)
         #expect(try folder.permissions("p/q/r") == 0o700)
         #expect(try folder.permissions("p/q/r/alice.secret") == 0o600)
         try folder.write("", "file")
-        let blocked = await RecordedSession.run(["key", "generate", "a", "--directory", folder.path(of: "file/d")])
+        let blocked = await RecordedSession.run([
+            "key", "generate", "a", "--no-passphrase", "--directory", folder.path(of: "file/d"),
+        ])
         #expect(blocked.status == .failed)
     }
 
     @Test("--json prints the paths of the files and the public key")
     func json() async throws {
-        let run = await RecordedSession.run(arguments(["--json"]))
+        let run = await RecordedSession.run(arguments(["--no-passphrase", "--json"]))
         #expect(run.status == .done)
         let answer = try JSONValue(parsing: Array(run.output.utf8))
         #expect(try answer.required("secret_file") == .string(folder.path(of: "alice.secret")))
@@ -116,14 +119,14 @@ struct KeyGenerateCommandTests {
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path).isEmpty)
     }
 
-    @Test("at a terminal a passphrase is asked for; without one, the command warns")
+    @Test("at a terminal a passphrase is asked for; without one, no key is created")
     func passphraseByDefault() async throws {
         let typed = await RecordedSession.run(arguments(), typed: ["one", "one"])
         #expect(typed.status == .done)
         #expect(try folder.text("alice.secret").utf8.count == 207)
         let piped = await RecordedSession.run(["key", "generate", "bob", "--directory", folder.path])
-        #expect(piped.status == .done)
-        #expect(piped.errors.hasPrefix("Warning: The secret key has no passphrase"))
+        #expect(piped.status == .misuse && piped.errors.contains("--no-passphrase"))
+        #expect(!FileManager.default.fileExists(atPath: folder.path(of: "bob.secret")))
     }
 
     @Test("a passphrase can be set, changed and removed, and the key stays the same")
@@ -167,7 +170,9 @@ struct KeyGenerateCommandTests {
     @Test("nothing is written if the directory cannot be created")
     func unwritable() async throws {
         try folder.write("", "a")
-        let run = await RecordedSession.run(["key", "generate", "alice", "--directory", folder.path(of: "a/b")])
+        let run = await RecordedSession.run([
+            "key", "generate", "alice", "--no-passphrase", "--directory", folder.path(of: "a/b"),
+        ])
         #expect(run.status == .failed)
         #expect(run.errors.hasSuffix("cannot be created: File exists.\n"))
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path) == ["a"])

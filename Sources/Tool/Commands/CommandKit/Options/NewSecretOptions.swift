@@ -40,16 +40,15 @@ package struct NewSecretOptions: ParsableArguments {
         try Self.passphrase(file: passphraseFile, prompt: passphrasePrompt, in: session)
     }
 
-    /// The passphrase for a member's key. At a terminal it is asked for, unless the member refuses it.
+    /// The passphrase for a member's key. Without a file, it needs a terminal, unless the member refuses it.
     package static func memberPassphrase(
         file: String?, isRefused: Bool, in session: CommandSession
     ) throws(CommandFailure) -> SecretBytes? {
         guard !isRefused else { return nil }
         guard file != nil || session.input.isTerminal else {
-            session.output.remark(
-                "Warning: The secret key has no passphrase, because there is no terminal to prompt for one. "
-                    + "Add --passphrase-file, or --no-passphrase if you do not want one.")
-            return nil
+            throw .misuse(
+                "Can't ask for the new key's passphrase without a terminal. No key was created.",
+                hint: "Add --passphrase-file FILE, or --no-passphrase if you don't want one.")
         }
         return try passphrase(file: file, prompt: true, in: session)
     }

@@ -15,8 +15,9 @@ struct KeyGenerateCommand: ToolCommand {
         abstract: "Create a member's key pair.",
         discussion: """
             Writes NAME.secret, which only you can read, and NAME.pub, which you can give to anyone. The secret key is \
-            never displayed. In a terminal, the command asks for a passphrase. A secret file with a passphrase uses \
-            renclave's own format, and is useless without that passphrase. QuorumOS can read all other key files.
+            never displayed. The command asks for a passphrase, so a script needs --passphrase-file or \
+            --no-passphrase. A secret file with a passphrase uses renclave's own format, and is useless without that \
+            passphrase. QuorumOS can read all other key files.
             """
     )
 
