@@ -91,6 +91,7 @@ COPY --from=system / /
 RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave && touch /run/renclave/new-installation \
     && install -d -o renclave-host -g renclave -m 0700 /var/lib/renclave \
     && install -d -o renclave-enclave -g renclave -m 0700 /var/lib/renclave-enclave \
+    && install -d -m 1777 /var/lib/renclave-signer && touch /var/lib/renclave-signer/.keep \
     && mkdir /etc/renclave && ln -s /var/lib/renclave/token /etc/renclave/token
 
 COPY LICENSE THIRD-PARTY-NOTICES.md /app/

@@ -95,7 +95,9 @@ x-standby-signer: &standby-signer
     RENCLAVE_CALLER: ${SIGNER_CALLER:-payouts}.pem
     RENCLAVE_NODE:
     RENCLAVE_NODE_HEADER:
-    RENCLAVE_SIGNER_STATE: postgresql://signer@renclave-v2-database:5432/journal
+    # Only the signers and the database are on its network.
+    RENCLAVE_SIGNER_STATE: postgresql://signer@renclave-v2-database:5432/journal?sslmode=disable
+    RENCLAVE_SIGNER_COPY: /var/lib/renclave-signer
     PGPASSWORD: ${DATABASE_PASSWORD:-}
   # Never /ready: a standby is healthy too.
   healthcheck:
@@ -105,6 +107,7 @@ x-standby-signer: &standby-signer
     retries: 3
   volumes:
     - ./signer:/signer:ro
+    - signer-files:/var/lib/renclave-signer
   networks:
     renclave-net:
       aliases:
@@ -478,5 +481,7 @@ volumes:
   enclave-socket:
   # Tokens and the audit log.
   gateway-files:
+  # The copy of the audit log in the profile standby. As in /tmp, any SIGNER_USER can create a private folder there.
+  signer-files:
   # The journal of the profile standby.
   database-files:

@@ -70,6 +70,8 @@ def promises_of_standby(made: dict) -> dict[str, bool]:
         "both signers are the same, and share a journal in the database": first == second
         and first["environment"].get("RENCLAVE_SIGNER_STATE", "").startswith(
             "postgresql://signer@renclave-v2-database:"),
+        "the signers' copy of the audit log is on a volume":
+        f"signer-files:{first['environment'].get('RENCLAVE_SIGNER_COPY')}" in first["volumes"],
         "the signers' balancer finds both under one name": name in first["networks"]["renclave-net"]["aliases"],
         "only the signers reach the database": "ports" not in database and database["networks"] == ["database"]
         and made["networks"]["database"]["internal"] is True

@@ -354,6 +354,17 @@ tests:
         eval_time: 31m
         exp_samples: [{labels: '{alertname="RenclaveCannotCatchUp", instance="a"}', value: 1}]
 
+  - name: a signer that has been unable to copy the audit log for half an hour
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x32}
+      - {series: 'renclave_signer_audit_copy_current{instance="a"}', values: 1 0x31}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30m}
+      - expr: *firing
+        eval_time: 31m
+        exp_samples: [{labels: '{alertname="RenclaveSignerCopyBehind", instance="a"}', value: 1}]
+
   - name: a second journal that pays from a signer's address
     interval: 1m
     input_series:

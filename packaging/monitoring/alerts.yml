@@ -213,6 +213,13 @@ groups:
         annotations:
           summary: "The audit log is unreadable or has a gap, so only the journal keeps an ID from being paid twice."
           steps: docs/operating/alerts.md#renclavecannotcatchup
+      - alert: RenclaveSignerCopyBehind
+        expr: renclave_signer_audit_copy_current == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The signer has stopped copying the audit log, for example because its disk is nearly full."
+          steps: docs/operating/alerts.md#renclavesignercopybehind
       - alert: RenclaveSecondJournal
         expr: renclave_signer_second_journal == 1
         for: 5m

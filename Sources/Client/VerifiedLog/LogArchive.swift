@@ -190,8 +190,7 @@ package struct LogArchive {
 
     /// The name depends only on the content, so a fleet can share one folder.
     private mutating func plan(_ log: StoredLog, endingWith last: AuditEntry, in folder: String) {
-        let digits = Moment(milliseconds: log.beginsAt).text.filter(\.isNumber)
-        let time = "\(digits.prefix(8))T\(digits.dropFirst(8)).\(String(1000 + log.beginsAt % 1000).dropFirst())Z"
-        moves.append((log, Directory.path(of: "\(time)-\(Hex.encode(last.receipt.hash).prefix(16)).jsonl", in: folder)))
+        let name = StoredLog.name(at: log.beginsAt, hash: last.receipt.hash)
+        moves.append((log, Directory.path(of: "\(name).jsonl", in: folder)))
     }
 }

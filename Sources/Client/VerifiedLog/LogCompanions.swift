@@ -20,9 +20,9 @@ package struct LogCompanions: Sendable {
 
     private let paths: [String]
 
-    /// Finds those that belong to these log files and archives.
+    /// Finds those that belong to these log files and archives. A folder among the files is an archive too.
     package init(ofFiles files: [String], archives: [String] = []) {
-        var folders = archives
+        var folders = archives + files.filter(MemberFiles.isDirectory)
         for folder in files.filter({ !MemberFiles.isStandardInput($0) }).map(StagedFile.directory) {
             let isOfPeer = folder.split(separator: "/").dropLast().last?.hasSuffix(".copies") == true
             folders += [isOfPeer ? "\(folder)/../.." : folder, "\(folder)/../\(Self.folder)"]
@@ -65,9 +65,13 @@ package struct LogCompanions: Sendable {
     /// Adds them all to an archive.
     func copy(to archive: String) throws {
         for path in rulesPaths {
-            for line in try Self.lines(of: path) { try Self.save(line, as: Self.rulesSuffix, in: archive) }
+            for line in try Self.lines(of: path) { try Self.save(rules: line, in: archive) }
         }
         try Self.save(Self.uploads(in: uploadPaths.flatMap(Self.lines)), in: archive)
+    }
+
+    static func save(rules line: [UInt8], in archive: String) throws(CommandFailure) {
+        try save(line, as: rulesSuffix, in: archive)
     }
 
     /// Saves uploads where a reader of that folder's logs finds them.
@@ -93,6 +97,13 @@ package struct LogCompanions: Sendable {
 extension GatewayClient {
     /// Passes on each version of the rules that the gateway keeps, with the approvals that it claims.
     package func forEachKeptRules(_ take: (ApprovedRules) throws -> Void) async throws {
+        try await forEachKeptLine { line in
+            if let approved = try? ApprovedRules(JSONBody(answer: line, RulesCalls.held)) { try take(approved) }
+        }
+    }
+
+    /// The same as the lines of `AUDIT_FILE.rules`.
+    func forEachKeptLine(_ take: ([UInt8]) throws -> Void) async throws {
         // Far more than a change each day for ten years. It ends a gateway that never stops.
         for index in 0..<10_000 {
             let answer = try await call(AuditCalls.rules, option: true, value: "\(index)")
@@ -100,7 +111,15 @@ extension GatewayClient {
                 try body[AuditCalls.version]
             }
             guard let kept else { return }
-            if let approved = try? ApprovedRules(JSONBody(answer: kept, RulesCalls.held)) { try take(approved) }
+            try take(kept)
+        }
+    }
+
+    /// The quorum files and single changes that members have left with the gateway.
+    func quorumUploads() async throws -> [Upload] {
+        let answer = try await call(UploadCalls.list, [])
+        return try answer.read(UploadCalls.list, from: address) { body throws(RequestError) in
+            try body[UploadCalls.uploads].compactMap { try? Upload($0) }.filter(\.kind.isQuorumData)
         }
     }
 }

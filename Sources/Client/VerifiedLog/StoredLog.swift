@@ -24,6 +24,20 @@ package struct StoredLog: Comparable {
         }.sorted()
     }
 
+    /// The paths of the logs in an archive or a signer's copy, the oldest first. It fails if there are none.
+    package static func files(in folder: String) throws -> [String] {
+        let logs = try all(in: folder) + all(in: Directory.path(of: LogArchive.copiesFolder, in: folder))
+        guard !logs.isEmpty else { throw CommandFailure.failed("No audit log files were found in \(folder.quoted).") }
+        return logs.sorted().map(\.path)
+    }
+
+    /// The name of a file that begins at this time, without an extension. The hash is that of one of its entries.
+    static func name(at time: Int64, hash: [UInt8]) -> String {
+        let digits = Moment(milliseconds: time).text.filter(\.isNumber)
+        let fraction = String(1000 + time % 1000).dropFirst()
+        return "\(digits.prefix(8))T\(digits.dropFirst(8)).\(fraction)Z-\(Hex.encode(hash).prefix(16))"
+    }
+
     /// The log that begins earlier comes first.
     package static func < (left: StoredLog, right: StoredLog) -> Bool {
         (left.beginsAt, left.path) < (right.beginsAt, right.path)

@@ -36,6 +36,7 @@ package struct Signer: Sendable {
     private let waiter: ApprovalWaiter
     private let lowBalances: [TypedAmount]
     private let screens: Bool
+    private let copier: LogCopier?
     /// These are nil without a node.
     let paymentCalls: PaymentCalls?
     private let follower: LogFollower?
@@ -58,14 +59,16 @@ package struct Signer: Sendable {
         paymentCalls = served.payments.map {
             PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
         }
-        follower = served.payments.map { LogFollower($0, client: client, options: options.sending) }
+        let copier = LogCopier(client: client, options: options.sending, monitor: monitor, clock: options.clock)
+        self.copier = copier
+        follower = served.payments.map { LogFollower($0, client: client, options: options.sending, copier: copier) }
         if let target = options.webhook, let journal = served.payments?.journal {
             webhook = await EventWebhook(target, journal: journal, clock: clock, logger: logger)
         } else {
             webhook = nil
         }
         health = paymentCalls.map { [credentials] in
-            HealthWatch($0.payments, webhook: options.webhook) {
+            HealthWatch($0.payments, webhook: options.webhook, copier: copier) {
                 credentials.certificate?.current.expiry
             }
         }
@@ -182,8 +185,9 @@ package struct Signer: Sendable {
 
     /// Those that a signer inside a command doesn't have.
     private func timersOfService(with reporter: Reporter?) async -> [SignerTimer] {
-        guard let calls = paymentCalls else { return [] }
-        var timers = [TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) }]
+        var timers = [copier?.timer].compactMap(\.self)
+        guard let calls = paymentCalls else { return timers }
+        timers.append(TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) })
         timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers
         timers += calls.payments.chains.map { DepositWatch(of: $0).timer }
         timers.append(TimerName.sweeps.timer { calls.sweeps.forgetOldJobs(at: clock.instant) })

@@ -22,6 +22,9 @@ enum TimerName: String {
     /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
     /// while payments change, and otherwise every 2 minutes.
     case auditLog = "audit-log"
+    /// Adds to the copy of the audit log what those readings haven't brought. ``CopySchedule`` then reads every 10
+    /// seconds. It fetches the rules and the quorum's changes after an entry about them.
+    case logCopy = "log-copy"
     /// Posts new events. It backs off after a failure, and doesn't pause while more are waiting.
     case webhook
     /// Measures the metric of `--low-balance`.
@@ -50,6 +53,7 @@ enum TimerName: String {
         case .sweeps: (.seconds(1), true)
         case .shortPayers: (.seconds(4), true)
         case .auditLog: (.milliseconds(250), true)
+        case .logCopy: (.seconds(2), false)
         case .webhook: (.milliseconds(200), true)
         case .lowBalances: (.seconds(30), true)
         case .report: (.seconds(1), false)

@@ -21,22 +21,29 @@ def test_there_are_no_signers_by_default():
 
 
 def test_a_standby_is_ready_so_that_it_stalls_no_rollout_or_drain(release):
-    deployment, = of(release, "Deployment")
-    probes = [container[name] for container in deployment["template"]["spec"]["containers"]
+    signers, = of(release, "StatefulSet")
+    probes = [container[name] for container in signers["template"]["spec"]["containers"]
               for name in ("readinessProbe", "livenessProbe") if name in container]
-    assert deployment["replicas"] == 2 and [probe["httpGet"]["path"] for probe in probes] == ["/upcheck"] * 2
+    assert signers["replicas"] == 2 and [probe["httpGet"]["path"] for probe in probes] == ["/upcheck"] * 2
+
+
+def test_each_signer_keeps_its_copy_of_the_audit_log_on_a_claim(release):
+    signers, = of(release, "StatefulSet")
+    signer, (claim,) = signers["template"]["spec"]["containers"][0], signers["volumeClaimTemplates"]
+    folder, = [one["value"] for one in signer["env"] if one["name"] == "RENCLAVE_SIGNER_COPY"]
+    assert {"name": claim["metadata"]["name"], "mountPath": folder} in signer["volumeMounts"]
 
 
 def test_the_release_has_none_of_the_signers_secrets_and_adds_no_pod_to_the_instances_services(release):
     assert not of(release, "Secret") and len(release.of("Secret")) == 1
-    own = of(release, "Deployment")[0]["template"]["metadata"]["labels"]
+    own = of(release, "StatefulSet")[0]["template"]["metadata"]["labels"]
     assert not release.set["spec"]["selector"]["matchLabels"].items() <= own.items()
     assert all(service["selector"] == own for service in of(release, "Service"))
-    assert all(labels == own for labels in selectors(of(release, "Deployment") + of(release, "PodDisruptionBudget")))
+    assert all(labels == own for labels in selectors(of(release, "StatefulSet") + of(release, "PodDisruptionBudget")))
 
 
 def test_the_balancer_finds_signers_whose_pods_are_not_ready_yet(release):
-    signer, balancer = of(release, "Deployment")[0]["template"]["spec"]["containers"]
+    signer, balancer = of(release, "StatefulSet")[0]["template"]["spec"]["containers"]
     headless, = [one for one in release.of_signers if one["spec"].get("publishNotReadyAddresses")]
     port, = [one["containerPort"] for one in signer["ports"]]
     assert f"0.0.0.0:{port}" in signer["command"]
@@ -65,7 +72,7 @@ def test_the_operators_own_tokens_replace_the_one_in_the_url_and_the_chart_creat
     values = {"podMonitor": {"enabled": True},
               "signer": SIGNER | {"tokens": {"existingSecret": "own"}, "monitors": MONITORS}}
     own = Release(render(values))
-    assert "--token-file" not in of(own, "Deployment")[0]["template"]["spec"]["containers"][0]["command"]
+    assert "--token-file" not in of(own, "StatefulSet")[0]["template"]["spec"]["containers"][0]["command"]
     assert of(own, "PodMonitor")[0]["podMetricsEndpoints"][0]["authorization"]["credentials"]["name"] == "own"
     assert not of(own, "Secret")
     assert not of(Release(render(values | {"signer": SIGNER, "tokens": "existing"})), "Secret")

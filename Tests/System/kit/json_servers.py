@@ -58,7 +58,7 @@ class HostileGateway(JSONServer):
     """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
     HEADERS = ("Authorization", "Renclave-Position")
-    TIMED = ("/reports", "/enclave/info", "/rules", "/budgets", "/audit/")
+    TIMED = ("/reports", "/enclave/info", "/rules", "/budgets", "/audit/", "/uploads")
     hides_log = False
 
     def __init__(self, instance):

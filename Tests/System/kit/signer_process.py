@@ -48,6 +48,8 @@ def running_signer(trial: Company, gateway: str, *arguments: str, time: SteppedT
                    **settings: str) -> Iterator[Signer]:
     """It runs in the trial's folder, and logs to signer.log there. Without `time`, it has the real timers."""
     settings |= {VARIABLE: "1"} if time else {}
+    if "--node" not in arguments:  # then the gateway gets only the calls that a test causes
+        settings.setdefault("RENCLAVE_SIGNER_COPY", "none")
     with contextlib.ExitStack() as stack, (trial.folder / "signer.log").open("ab") as log, subprocess.Popen(
             ["renclave", "signer", "--listen", "127.0.0.1:0", *arguments], cwd=trial.folder, stdout=subprocess.PIPE,
             stderr=log, stdin=subprocess.DEVNULL, env=trial.environment(gateway) | settings, text=True) as process:

@@ -191,13 +191,13 @@ def test_signers_roll_out_beside_the_instances_and_their_secrets_survive_a_rollb
     generations = []
     for caller in "payouts", "refunds":
         fleet.upgrade(f"--values signers.json --set signer.caller={caller}")
-        fleet.plane.run(f"{kubectl} rollout status deployment/renclave-signer")
+        fleet.plane.run(f"{kubectl} rollout status statefulset/renclave-signer")
         wait_until("the old signers are gone", lambda: len(fleet.pods("renclave-signer")) == 2)
-        generations.append(fleet.pods("renclave-signer").keys())
+        generations.append({pod["metadata"]["uid"] for pod in fleet.pods("renclave-signer").values()})
     assert generations[0].isdisjoint(generations[1])
-    assert all(len(ready - set(PODS)) >= 2 and name not in PODS for name, ready in fleet.kubelet.deletions)
+    assert all(len(ready - set(PODS)) >= 1 and name not in PODS for name, ready in fleet.kubelet.deletions)
     fleet.roll_back(1)
-    assert fleet.get("secrets/payouts") and not fleet.get("deployments/renclave-signer", "apis/apps/v1")
+    assert fleet.get("secrets/payouts") and not fleet.get("statefulsets/renclave-signer", "apis/apps/v1")
 
 
 def shipped_objects():

@@ -67,8 +67,8 @@ def of_compose():
 
 
 def containers_of_chart():
-    deployment, = [one for one in Release(render({"signer": SIGNER})).of_signers if one["kind"] == "Deployment"]
-    return deployment["spec"]["template"]["spec"]["containers"]
+    signers, = [one for one in Release(render({"signer": SIGNER})).of_signers if one["kind"] == "StatefulSet"]
+    return signers["spec"]["template"]["spec"]["containers"]
 
 
 def of_chart():
@@ -130,9 +130,10 @@ class Deployment:
         self.port, self.probe_port, self.tls = free_port(), free_port(), tls
         words += "--path", f"m/44h/60h/0h/0/{next(ACCOUNTS)}"  # a new journal needs an address that has sent nothing
         state = re.sub("@[^/]+", f"@127.0.0.1:{database.port}", given["RENCLAVE_SIGNER_STATE"])
-        assert given.keys() >= {"RENCLAVE_URL", "RENCLAVE_NODE", "PGPASSWORD"}
+        assert given.keys() >= {"RENCLAVE_URL", "RENCLAVE_NODE", "PGPASSWORD", "RENCLAVE_SIGNER_COPY"}
         settings = {name: value or "" for name, value in given.items()} | {
-            "RENCLAVE_URL": gateway, "RENCLAVE_NODE": node, "RENCLAVE_SIGNER_STATE": state, "PGPASSWORD": PASSWORD}
+            "RENCLAVE_URL": gateway, "RENCLAVE_NODE": node, "RENCLAVE_SIGNER_STATE": state, "PGPASSWORD": PASSWORD,
+            "RENCLAVE_SIGNER_COPY": str(folder / "copy")}
         self.signers = Server("signers", folder, {
             host: ["env", "--chdir", files, find_executables() / "renclave", *words, "--listen", f"{host}:{self.port}"]
             for host in HOSTS}, settings)
@@ -233,7 +234,7 @@ def test_prometheus_scrapes_the_charts_signers_over_tls_with_a_token_that_cannot
     make_certificate(folder / "tls", hosts=",".join(f"IP:{host}" for host in ("127.0.0.1", *HOSTS)))
     (folder / "tls.key").chmod(0o440)
     command = [re.sub(r"/signer-\w+", str(folder), word)
-               for word in objects["Deployment"]["spec"]["template"]["spec"]["containers"][0]["command"]]
+               for word in objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["command"]]
     tls = ssl.create_default_context(cafile=folder / "tls.crt")
     deployment = deploy(lambda: (command, *of_chart()[1:]), tls=tls)
     bearer = {"Authorization": f"Bearer {secret[endpoint['authorization']['credentials']['key']]}"}

@@ -107,11 +107,17 @@ signer:
   # Wallets and options of "renclave signer".
   arguments: [hot.wallet]
   database:
-    # Without the password: postgresql://signer@db.example:5432/journal
+    # Without the password: postgresql://signer@db.example:5432/journal?sslrootcert=database.crt
+    # The server is verified unless the URL has an sslmode. Put its CA in the signer's secret, as database.crt.
     url: ""
     # The secret with the password, and its key.
     existingSecret: ""
     key: password
+  # A volume for each signer's copy of the audit logs of all instances.
+  copy:
+    size: 10Gi
+    # Empty: the cluster's default class.
+    storageClass: ""
   # Tokens with roles, instead of "token": a secret with the token file as "tokens", and for podMonitor, a token with
   # the role read as "monitor".
   tokens:

@@ -63,18 +63,24 @@ package struct WindowReader {
         return figures
     }
 
-    /// Adds a file of this machine.
+    /// Adds a file of this machine, or all those of an archive or a signer's copy.
     package mutating func read(file path: String) async throws {
+        guard !MemberFiles.isDirectory(path) else {
+            for file in try StoredLog.files(in: path) { try await read(file: file) }
+            return
+        }
         let lines = try AuditFileLines(path, follows: false)
         check.begin(path)
         while let next = try await lines.next(isInBatch: false) {
             for line in next { try await check.take(line.bytes) }
         }
         try await check.end()
-        // A file in AUDIT_FILE.copies/HOST:PORT can lack its end, wherever it is read.
+        // A file in AUDIT_FILE.copies/HOST:PORT, or of a signer's copy, can lack its end, wherever it is read.
         let folders = path.split(separator: "/").dropLast()
         if folders.dropLast().last?.hasSuffix(".copies") == true, let peer = folders.last {
             copies[String(peer), default: []].insert(path)
+        } else if path.hasSuffix(LogCopy.suffix) {
+            copies[StagedFile.directory(of: path), default: []].insert(path)
         }
     }
 

@@ -20,6 +20,7 @@ import Timing
 actor HealthWatch {
     private let payments: Payments
     private let webhook: [UInt8]?
+    private let copier: LogCopier?
     private let certificateExpiry: @Sendable () -> Moment?
     private var gateway = GatewayPulse()
     private var gatewayProbes = 0
@@ -30,11 +31,12 @@ actor HealthWatch {
     private var lasting = LastingProblems()
 
     init(
-        _ payments: Payments, webhook: WebhookTarget?,
+        _ payments: Payments, webhook: WebhookTarget?, copier: LogCopier?,
         certificateExpiry: @escaping @Sendable () -> Moment?
     ) {
         self.payments = payments
         self.webhook = webhook?.digest
+        self.copier = copier
         self.certificateExpiry = certificateExpiry
         nodes = payments.chains.map { NodePulse(expectsBlocks: $0.context.options.confirmations != 1) }
     }
@@ -88,6 +90,7 @@ actor HealthWatch {
         health.lastForeignPayment = payments.readings.status.lastForeignPayment.map {
             now.milliseconds - $0.milliseconds
         }.map { .milliseconds($0) }
+        health.isCopyBehind = copier?.isBehind ?? false
         health.freeBytes = journal.freeBytes
         health.certificateLife = certificateExpiry().map { .milliseconds($0.milliseconds - now.milliseconds) }
         lasting.record(health.problems, at: now)

@@ -31,6 +31,8 @@ struct SignerHealth: Sendable {
     var role = Role.sender
     /// Whether the audit log protects beside the journal.
     var canCatchUp = true
+    /// Whether it fails to add to its copy of the audit log.
+    var isCopyBehind = false
     /// How long ago it imported a payment that another journal had just made.
     var lastForeignPayment: Duration?
     var gateway: Trouble?
@@ -54,6 +56,8 @@ struct SignerHealth: Sendable {
         if role == .withoutJournal { general.append(.journalUnusable) }
         if role == .comparing { general.append(.journalUncompared) }
         if role == .sender, !canCatchUp { general.append(.cannotCatchUp) }
+        // The gateway's troubles, and a log that can't be read, stop the copy too, and have their own sentences.
+        if isCopyBehind, gateway == nil, canCatchUp { general.append(.copyBehind) }
         if sharesAddresses { general.append(.secondJournal) }
         if oldestEvent > Self.longestWait { general.append(.eventsLate) }
         if let freeBytes, freeBytes < Self.leastFreeBytes { general.append(.diskLow) }
@@ -79,6 +83,7 @@ enum Trouble: String, Sendable {
     case journalUnusable = "journal_unusable"
     case journalUncompared = "journal_uncompared"
     case cannotCatchUp = "cannot_catch_up"
+    case copyBehind = "copy_behind"
     case secondJournal = "second_journal"
     case needsConfirmation = "needs_confirmation"
     case nodeUnavailable = "node_unavailable"
@@ -110,6 +115,7 @@ struct HealthProblem: Hashable, Sendable {
             "Payments have stopped until the signer has compared its journal with the audit log. Check its log."
         case .cannotCatchUp:
             "The signer can't use the audit log, so only its journal keeps IDs from paying twice. Check its log."
+        case .copyBehind: "The signer has stopped copying the audit log. Its log has the cause, such as a full disk."
         case .secondJournal: "Another journal pays from this signer's addresses. Send all payments through one signer."
         case .needsConfirmation:
             "Payments on \(chain) have stopped, because the journal may be incomplete. Check the signer's log."

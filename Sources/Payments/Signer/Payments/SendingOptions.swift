@@ -13,6 +13,8 @@ package struct SendingOptions: Sendable {
     package var state: JournalLocation?
     /// Where the signer remembers the newest version of the rules, if the journal has no folder.
     package var rulesDirectory: String?
+    /// Where a service keeps its copy of the audit log; nil for no copy.
+    package var copyDirectory: String?
     /// Whether a new payment without an id is refused.
     package var requiresID = false
     /// Whether a transfer without an ID or a nonce may equal a recent one.

@@ -22,12 +22,14 @@ struct LogFollower {
     private let payments: Payments
     /// nil if nothing is verified, or the journal takes no IDs.
     private let log: PaymentLog?
+    private let copier: LogCopier?
     /// nil before the first term.
     private var schedule: ReadingSchedule?
 
-    init(_ payments: Payments, client: WalletClient, options: SendingOptions) {
+    init(_ payments: Payments, client: WalletClient, options: SendingOptions, copier: LogCopier?) {
         let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
         self.payments = payments
+        self.copier = copier
         self.log = log?.waitingAtRateLimit(on: payments.clock)
     }
 
@@ -137,7 +139,8 @@ struct LogFollower {
             var group = rest.filter { $0.bookmark.position == position }
             rest.removeAll { $0.bookmark.position == position }
             let caller = payments.caller.isEmpty ? nil : payments.caller
-            let reading = try await log?.read(after: position, of: group.map(\.account), caller: caller) { page in
+            let accounts = group.map(\.account)
+            let reading = try await log?.read(after: position, of: accounts, caller: caller, copier: copier) { page in
                 unknown.append(try await importer.unknown(in: page))
                 for place in group.indices { group[place].count(page) }
             }

@@ -18,7 +18,7 @@ package import VerifiedLog
 
 /// The audit log of a fleet, or copies of it, verified against the quorum file.
 package struct PaymentLog: Sendable {
-    private var gateway: GatewayClient
+    private(set) var gateway: GatewayClient
     private let trust: any LogTrust
     private let files: [String]
     private let archives: [String]
@@ -43,8 +43,9 @@ package struct PaymentLog: Sendable {
     /// - Parameters:
     ///   - position: from an earlier reading; nil for the whole log.
     ///   - caller: the signer's, whose entries count for every address.
+    ///   - copier: also gets the entries, if its copy has all earlier ones.
     func read(
-        after position: JSONValue?, of accounts: [AccountName], caller: String?,
+        after position: JSONValue?, of accounts: [AccountName], caller: String?, copier: LogCopier? = nil,
         _ take: (LogExtract) async throws -> Void
     ) async throws -> LogReading {
         var log = LoggedPayments(
@@ -52,24 +53,24 @@ package struct PaymentLog: Sendable {
                 LoggedPayments.Account(network: $0.chain.network, chainID: $0.chain.id, address: $0.address.description)
             }, caller: caller)
         var reading = LogReading()
-        // Whatever was signed before this moment is in a log that has the head.
-        var head: Receipt?
-        do {
-            head = try await gateway.auditHead()
-        } catch let failure as CommandFailure {
-            let words = "The enclave didn't report its latest audit log entry. \(failure.sentence)"
-            reading.record(failure, saying: words, as: LogOutage.headRefused)
-        }
+        let head = try await latestEntry(noting: &reading)
         if files.isEmpty {
             let named = log
             var used: Set<AccountName> = []
-            let isDamaged = try await readFleet(after: position, upTo: head, into: &reading) { entries in
+            // Without its place, the whole log is compared again.
+            let start = position.flatMap { LogPosition($0) } ?? LogPosition()
+            let writer = copier?.join(readingFrom: start)
+            var finished: LogReading?
+            defer { if let writer { copier?.finish(writer, after: finished) } }
+            let isDamaged = try await readFleet(after: start, upTo: head, into: &reading) { entries in
+                writer?.add(entries)
                 for entry in entries { log.add(entry) }
                 try await take(log.take())
             } inspecting: { entry in
                 used.formUnion(named.accounts(namedIn: entry).map { accounts[$0] })
             }
             reading.usedInArchive = isDamaged ? Set(accounts) : used
+            finished = reading
         } else {
             reading.outages += try await readFiles(upTo: head, into: &log)
             try await take(log.take())
@@ -78,18 +79,40 @@ package struct PaymentLog: Sendable {
         return reading
     }
 
+    /// Adds what a copy lacks. It ends early if the copy can't be written.
+    func read(into writer: LogCopyWriter) async throws -> LogReading {
+        var reading = LogReading()
+        let head = try await latestEntry(noting: &reading)
+        _ = try await readFleet(after: writer.position, upTo: head, into: &reading) { entries in
+            writer.add(entries)
+            if let failure = writer.failure { throw failure }
+        } inspecting: { _ in
+        }
+        return reading
+    }
+
+    /// Whatever was signed before this call is in a log that has that entry.
+    private func latestEntry(noting reading: inout LogReading) async throws -> Receipt? {
+        do {
+            return try await gateway.auditHead()
+        } catch let failure as CommandFailure {
+            let words = "The enclave didn't report its latest audit log entry. \(failure.sentence)"
+            reading.record(failure, saying: words, as: LogOutage.headRefused)
+            return nil
+        }
+    }
+
     private func attestation() async throws -> RunAttestation {
         try await trust.attestation(beside: LogCompanions(ofFiles: files, archives: archives), at: gateway)
     }
 
     /// - Returns: whether a checkpoint is damaged.
     private func readFleet(
-        after position: JSONValue?, upTo head: Receipt?, into reading: inout LogReading, _ take: LogTail.Consumer,
+        after position: LogPosition, upTo head: Receipt?, into reading: inout LogReading, _ take: LogTail.Consumer,
         inspecting inspect: (AuditEntry) -> Void
     ) async throws -> Bool {
-        // Without its place, the whole log is compared again.
         var known: RunAttestation?
-        var tail = LogTail(after: position.flatMap { LogPosition($0) } ?? LogPosition()) { entry in
+        var tail = LogTail(after: position) { entry in
             // Most readings meet no new run.
             if known == nil { known = try await attestation() }
             return await known?.liveKey(in: entry)

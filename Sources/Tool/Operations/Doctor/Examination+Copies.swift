@@ -6,6 +6,7 @@ import Members
 import Quorum
 import QuotedText
 import Session
+import TextFormats
 import VerifiedLog
 
 // The parts of an installation that one lost machine would take with it.
@@ -13,13 +14,36 @@ import VerifiedLog
 extension Examination {
     private static let journalsOfUnits = "/var/lib/renclave-signer"
 
-    func copies(_ setup: GatewaySetup) async -> Finding {
+    /// - Parameters:
+    ///   - unknown: the finding without the gateway's setup.
+    ///   - isOnServer: whether this is the enclave's machine, where a signer's copy shares the log's fate.
+    func copies(_ setup: GatewaySetup?, otherwise unknown: Finding, isOnServer: Bool) async -> Finding {
+        let reports: [LogCopyReport]
+        do {
+            reports = try copyFolders.compactMap { try LogCopyReport(of: $0) }
+        } catch {
+            let cause = (error as? CommandFailure)?.sentence ?? "A signer's copy of the audit log cannot be read."
+            return .unchecked(cause, cure: "Run: sudo renclave doctor")
+        }
+        let now = session.clock().milliseconds
+        let hasCopy = !isOnServer && reports.contains { $0.isCurrent(at: now) }
+        let others = if let setup { await copies(setup, hasSignersCopy: hasCopy) } else { unknown }
+        let sentences = reports.map(\.sentence)
+        guard let behind = reports.first(where: { !$0.isCurrent(at: now) }) else { return others.mentioning(sentences) }
+        let cause = behind.obstacle?.sentence ?? "No signer has added to it for more than ten minutes."
+        let cure = behind.obstacle?.hint ?? "Start the signer, or check its log."
+        let rest = reports.filter { $0.folder != behind.folder }.map(\.sentence) + [others.text]
+        return Finding.warning("\(behind.sentence) \(cause)", cure: cure).mentioning(rest).reported(others.isReported)
+    }
+
+    private func copies(_ setup: GatewaySetup, hasSignersCopy: Bool) async -> Finding {
         var singles: [String] = []
         let runs = try? await client.runs(of: manifest?.quorumKey).count
         if runs == 1 { singles.append("Only this enclave has the key, so payments stop if it goes down.") }
-        if setup.copiedPeers == 0 {
+        if setup.copiedPeers == 0, !hasSignersCopy {
             singles.append(
-                "This gateway doesn't share audit logs with any peer, so this disk may hold the only copy of its log.")
+                "This gateway doesn't share audit logs with any peer, so only a signer on another machine has a second "
+                    + "copy of its log. Run renclave doctor there.")
         } else if let runs, let copied = setup.copiedPeers, copied < runs - 1 {
             singles.append("This gateway has current copies of only \(copied) of its \(runs - 1) peers' audit logs.")
         }
@@ -62,13 +86,26 @@ extension Examination {
         return last.map(\.source)
     }
 
+    private var usualFolder: String? { session.stateDirectory.map { Directory.path(of: "signer", in: $0) } }
+
     /// Those of this user, and of the packages' units.
-    private var journalFiles: [String] {
-        let own = session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
+    private var signerFolders: [String] {
         let named = session.environment("RENCLAVE_SIGNER_STATE")
         let units = Directory.files(in: Self.journalsOfUnits).map { Directory.path(of: $0, in: Self.journalsOfUnits) }
-        let folders = [named ?? own].compactMap(\.self) + units
-        return folders.filter { !MemberFiles.exists(Directory.path(of: "moved-to-postgresql", in: $0)) }
+        return [named ?? usualFolder].compactMap(\.self) + units
+    }
+
+    /// Those of this quorum, if it's known.
+    private var copyFolders: [String] {
+        let prefix = manifest.map { LogCopy.name(forKey: $0.quorumKey.fingerprint) } ?? LogCopy.prefix
+        let directories = Set(signerFolders + [usualFolder, session.environment(LogCopy.variable)].compactMap(\.self))
+        return directories.sorted().flatMap { directory in
+            Directory.files(in: directory).filter { $0.hasPrefix(prefix) }.map { Directory.path(of: $0, in: directory) }
+        }
+    }
+
+    private var journalFiles: [String] {
+        signerFolders.filter { !MemberFiles.exists(Directory.path(of: "moved-to-postgresql", in: $0)) }
             .map { Directory.path(of: "payments.sqlite", in: $0) }.filter(MemberFiles.exists)
     }
 }

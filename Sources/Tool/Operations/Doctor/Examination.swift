@@ -49,7 +49,7 @@ package struct Examination {
         let tokens = responds ? await tokens(setup) : .noResponse
         let (rules, limits) = await rulesAndLimits()
         let grant = await grant()
-        let copies = if let setup { await copies(setup) } else { unknown }
+        let copies = await copies(setup, otherwise: unknown, isOnServer: server != nil)
         return [
             ("ready", readiness(server)), ("level", level),
             ("tpm", onServer(server?.tpm(unlocksItself: enclave?.machine?.autoUnlock == true))),

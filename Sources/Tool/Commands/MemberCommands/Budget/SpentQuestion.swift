@@ -14,7 +14,7 @@ import VerifiedLog
 struct SpentOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Read past spending against the budgets from an audit log. Repeat the option for each file. "
+            "Read past spending against the budgets from an audit log's file or folder. Can be repeated. "
                 + "(default: ask; without a terminal, count the budgets as fully spent)",
             valueName: "file"),
         completion: .file())
@@ -26,8 +26,8 @@ struct SpentOptions: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
             """
-            Do the same as --spent-from-gateway, but accept a peer's copy of a lost log. This can allow one extra \
-            budget to be spent.
+            Do the same as --spent-from-gateway, but accept a peer's or a signer's copy of a lost log. This can allow \
+            one extra budget to be spent.
             """))
     var spentFromCopies = false
 

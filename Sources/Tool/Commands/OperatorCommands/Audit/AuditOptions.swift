@@ -18,13 +18,14 @@ import VerifiedLog
 struct AuditOptions: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
-            "Each gateway's AUDIT_FILE. List an instance's older files first. (default: fetch the fleet's logs)",
+            "Each gateway's AUDIT_FILE, or the folder of a signer's copy. List an instance's older files first. "
+                + "(default: fetch the fleet's logs)",
             valueName: "file"),
         completion: .file())
     var files: [String] = []
 
     @Option(
-        help: ArgumentHelp("Also read the archived files in this directory. Can be repeated.", valueName: "folder"),
+        help: ArgumentHelp("Also read this archive, or a signer's copy. Can be repeated.", valueName: "folder"),
         completion: .directory)
     var archive: [String] = []
 
@@ -68,6 +69,12 @@ struct AuditOptions: ParsableArguments {
     ) async throws -> (check: AuditCheck, gaps: LogGaps) {
         var history = LogHistory(
             AuditLogReader(attestation, expecting: scope.receipts, period: scope.period), since: scope.since)
+        // A pattern such as audit.jsonl* also names the folder of the copies, and the checkpoint.
+        let named = files.filter { !$0.hasSuffix(".copies") && !$0.hasSuffix(LogCheckpoint.suffix) }
+        let folders = archive + named.filter(MemberFiles.isDirectory)
+        for report in try folders.compactMap({ try LogCopyReport(of: $0) }) {
+            session.output.remark("Note: \(report.sentence)")
+        }
         guard !files.isEmpty else {
             let gaps = try await GatewayClient.withClients(of: [gateway.address(in: session)], in: session) {
                 let logs = try await GatewayLogs(since: archive.isEmpty ? max(0, scope.fetchesSince) : 0, at: $0[0])
@@ -78,10 +85,9 @@ struct AuditOptions: ParsableArguments {
             }
             return (history.reader.check, gaps)
         }
-        // A pattern such as audit.jsonl* also names the folder of the copies, and the checkpoint.
-        let logs = files.filter { !$0.hasSuffix(".copies") && !$0.hasSuffix(LogCheckpoint.suffix) }
+        let logs = named.filter { !MemberFiles.isDirectory($0) }
         for path in logs { try await history.readCheckpoint(beside: path, take) }
-        try await history.read(archives: archive, take)
+        try await history.read(archives: folders, take)
         for (index, path) in logs.enumerated() {
             try await history.read(file: path, follows: scope.follows && index == logs.count - 1, take)
         }

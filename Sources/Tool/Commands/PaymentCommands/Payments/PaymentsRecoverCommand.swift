@@ -33,7 +33,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     var files: [String] = []
 
     @Option(
-        help: ArgumentHelp("Also read the archived files in this directory. Can be repeated.", valueName: "folder"),
+        help: ArgumentHelp("Also read this archive, or a signer's copy. Can be repeated.", valueName: "folder"),
         completion: .directory)
     var archive: [String] = []
 
@@ -47,6 +47,9 @@ struct PaymentsRecoverCommand: ToolCommand {
 
     func validate() throws {
         guard files.isEmpty || archive.isEmpty else { throw ValidationError("Use either files or --archive.") }
+        guard !files.contains(where: MemberFiles.isDirectory) else {
+            throw ValidationError("To read an archive or a signer's copy, pass its folder with --archive.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {

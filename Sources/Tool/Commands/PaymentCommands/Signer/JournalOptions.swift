@@ -7,6 +7,7 @@ import PaymentEngine
 import PaymentJournal
 import Session
 import Signer
+import VerifiedLog
 
 /// Where a signer keeps its journal, and how it looks after the transactions in it.
 struct JournalOptions: ParsableArguments {
@@ -72,6 +73,17 @@ struct JournalOptions: ParsableArguments {
         session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
     }
 
+    /// Beside the journal, if that has a folder.
+    private static func copyDirectory(beside journal: JournalLocation?, in session: CommandSession) -> String? {
+        if let named = session.environment(LogCopy.variable), !named.isEmpty { return named == "none" ? nil : named }
+        switch journal {
+        case .folder(let path): return path
+        // Without a home, the working directory at least gives an alert if it can't be written.
+        case .postgres: return usualFolder(in: session) ?? "."
+        case nil: return nil
+        }
+    }
+
     /// Call it after ``NodeOptions/apply(to:waiting:in:)``.
     func apply(
         to options: inout SignerOptions, through access: WalletClientOptions, in session: CommandSession
@@ -80,6 +92,7 @@ struct JournalOptions: ParsableArguments {
         options.maxFee = maxFee.flatMap(FeeCap.init)
         options.sending.state = try Self.location(named: state, in: session)
         options.sending.rulesDirectory = Self.usualFolder(in: session)
+        options.sending.copyDirectory = Self.copyDirectory(beside: options.sending.state, in: session)
         if case .postgres = options.sending.state, options.chains.isEmpty {
             throw .misuse("A PostgreSQL journal requires --node.")
         }

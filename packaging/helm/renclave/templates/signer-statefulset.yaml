@@ -5,24 +5,26 @@ Copyright (c) the renclave authors
 Signers that share a journal in PostgreSQL. Only one of them sends, and only that one answers GET /ready with 200. As a
 readiness probe, that call would keep each standby from being ready, which stalls rollouts and drains. So every running
 pod is ready, and the HAProxy in each pod passes calls on to the signer that sends.
+
+Each keeps its copy of the audit log on a claim that outlives the pod, which takes a StatefulSet.
 */ -}}
 {{- if (.Values.signer).enabled }}
 {{- $signer := .Values.signer }}
 {{- $tokens := include "renclave.signerTokens" . }}
 {{- $tls := ($signer.tls).existingSecret }}
 apiVersion: apps/v1
-kind: Deployment
+kind: StatefulSet
 metadata:
-  name: {{ include "renclave.signer" . | quote }}
+  # At most 52 characters, like that of the instances.
+  name: {{ printf "%s-signer" (include "renclave.fullname" . | trunc 45 | trimSuffix "-") | quote }}
   {{- include "renclave.signerMetadata" . | nindent 2 }}
 spec:
+  serviceName: {{ printf "%s-headless" (include "renclave.signer" .) | quote }}
   replicas: {{ $signer.replicas }}
+  podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
-  strategy:
+  updateStrategy:
     type: RollingUpdate
-    rollingUpdate:
-      maxSurge: 1
-      maxUnavailable: 0
   selector:
     matchLabels:
       {{- include "renclave.signerSelector" . | nindent 6 }}
@@ -48,11 +50,13 @@ spec:
       {{- end }}
       securityContext:
         fsGroup: 10000
+        # Otherwise each start opens the copy's files to the group.
+        fsGroupChangePolicy: OnRootMismatch
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
       {{- if ne .Values.antiAffinity "none" }}
-      # Never required, because an update needs room for one more pod.
+      # Never required, because a standby on the same node is better than none.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -105,6 +109,8 @@ spec:
                   key: node
             - name: RENCLAVE_SIGNER_STATE
               value: {{ $signer.database.url | quote }}
+            - name: RENCLAVE_SIGNER_COPY
+              value: /signer-copy
             - name: PGPASSWORD
               valueFrom:
                 secretKeyRef:
@@ -118,7 +124,7 @@ spec:
             - name: signer
               containerPort: 8551
               protocol: TCP
-          # A new signer must send or stand by. One that can't reach the database must not replace one that can.
+          # A new signer must send or stand by. One that can't reach the database must stop the rollout.
           startupProbe:
             exec:
               command:
@@ -147,6 +153,8 @@ spec:
             - name: signer
               mountPath: /signer
               readOnly: true
+            - name: copy
+              mountPath: /signer-copy
             {{- if $tokens }}
             - name: tokens
               mountPath: /signer-tokens
@@ -216,6 +224,8 @@ spec:
             secretName: {{ $tls | quote }}
             defaultMode: 288
         {{- end }}
+  volumeClaimTemplates:
+    {{- include "renclave.claim" (dict "name" "copy" "values" (default .Values.audit $signer.copy)) | nindent 4 }}
 {{- if .Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
