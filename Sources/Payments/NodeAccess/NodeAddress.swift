@@ -24,7 +24,7 @@ package struct NodeAddress: Sendable {
 
     package let server: GatewayAddress
     /// Whether the URL has a user name or a password.
-    package let hasPassword: Bool
+    private let hasPassword: Bool
     /// The parts of the URL and the headers that may be secret.
     private var keys: [String] = []
     private let target: String

@@ -159,9 +159,6 @@ package struct NodeOptions: ParsableArguments {
                     hint: "Use \(ChainName.examples). For Bitcoin and other chains, the signer can sign but not send.")
             }
             guard var address = NodeAddress(url) else { throw .misuse("The node's URL \(NodeAddress.rule).") }
-            if !node.isEmpty, address.hasPassword {
-                session.output.remark("Warning: Other users can see the password in --node. Use \(Self.urlVariable).")
-            }
             try address.addHeaders(headerText)
             let link =
                 links[[url, headerText]]
