@@ -501,8 +501,8 @@ let tests: [Target] = [
         "Tool/BooksTests",
         [
             "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "Contract", "Intent", "Networks",
-            "NodeAccess", "Operations", "Protocol", "RuleAnalysis", "Rules", "SignedOperations", "Signer", "SignerAPI",
-            "TextFormats", "VectorKit", "VerifiedLog",
+            "NodeAccess", "Operations", "ProcessKit", "Protocol", "RuleAnalysis", "Rules", "Session",
+            "SignedOperations", "Signer", "SignerAPI", "TextFormats", "Timing", "VectorKit", "VerifiedLog",
         ]),
     .tests(
         "Tool/SandboxChainTests",
