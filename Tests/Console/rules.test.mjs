@@ -40,6 +40,11 @@ test("a budget is for fees only if it is in a coin that none of its rules can pa
   assert.equal(isForFees("unused", "1 ETH"), false);
 });
 
+test("a budget that the document marks as counting only fees is for fees, although its rule pays coins", () => {
+  const isForFees = (marked) => page.readBudget({ name: "shared", limit: "1 ETH" }, rules, [], marked).isForFees;
+  assert.deepEqual([["shared"], ["other"]].map(isForFees), [true, false]);
+});
+
 test("the share that is left of a budget stays between 0 and 1", () => {
   const share = (left) => page.readBudget({ limit: "10 ETH", left }, [], []).share;
   assert.deepEqual(["1.5 ETH", "11 ETH", "-1 ETH", "junk", undefined].map(share), [0.15, 1, 0, 0, 0]);

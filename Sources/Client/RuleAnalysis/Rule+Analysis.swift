@@ -18,6 +18,12 @@ extension Rule {
     /// Whether the rule is for this wallet: by its name, its id or its seed type.
     package func covers(_ wallet: Names.KnownWallet) -> Bool { WalletSet(wallets).contains(wallet) }
 
+    /// Whether it sweeps a chain's coin within a budget, and has no smaller one for the fees.
+    fileprivate var canSpendSweptCoinsOnFees: Bool {
+        guard receivers.payees == [], approvals == 0, coins.limit == .unlimited, !budgets.isEmpty else { return false }
+        return !budgets.contains(where: \.countsOnlyFees)
+    }
+
     /// What its author may not expect; each completes "The rule …".
     fileprivate var warnings: [String] {
         var warnings: [String] = []
@@ -215,15 +221,25 @@ extension SigningRules {
         }
     }
 
+    /// The budgets that no rule lists. They keep what was spent under them.
+    package var unusedBudgets: [Budget] {
+        let used = Set(rules.flatMap(\.budgets).map(\.name))
+        return budgets.filter { !used.contains($0.name) }
+    }
+
     /// Where budgets limit less than they seem to; each is a sentence without a full stop.
     func budgetWarnings(quote: Quoting) -> [String] {
         let counted = rules.filter { !$0.budgets.isEmpty }.map(RuleShape.init)
-        let unused = budgets.filter { budget in !counted.contains { $0.budgets.contains(budget.identity) } }
         let outside = rules.filter { rule in
             let wallets = WalletSet(rule.wallets)
             return rule.approvals == 0 && rule.budgets.isEmpty && counted.contains { $0.wallets.meets(wallets) }
         }
-        return unused.map { "No rule uses the budget \(quote($0.name)), so it doesn't limit anything" }
+        let ofUnused = unusedBudgets.map { "No rule uses the budget \(quote($0.name)), so it doesn't limit anything" }
+        let ofSweeps = rules.filter(\.canSpendSweptCoinsOnFees).map {
+            "Under the rule \(quote($0.name)), fees can use up the whole amount that may be swept. To limit them, "
+                + "see docs/guides/deposits.md"
+        }
+        return ofUnused + ofSweeps
             + outside.map {
                 """
                 The rule \(quote($0.name)) can use a budgeted wallet without approvals, and doesn't count toward \

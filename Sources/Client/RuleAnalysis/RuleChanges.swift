@@ -159,9 +159,9 @@ extension SigningRules {
     /// An asset that joins a budget gets all of its limit, and for a Safe or Permit2 it can then move at all.
     private func changes(of name: String, from old: Budget, to new: Budget) -> [RuleChange] {
         var changes: [RuleChange] = []
-        if old.limit != new.limit {
-            changes.append(
-                RuleChange("\(name) changes from \(old.words) to \(new.words)", permitsMore: new.limit > old.limit))
+        if old.limit != new.limit || old.countsOnlyFees != new.countsOnlyFees {
+            let permitsMore = new.limit > old.limit || new.countsOnlyFees && !old.countsOnlyFees
+            changes.append(RuleChange("\(name) changes from \(old.words) to \(new.words)", permitsMore: permitsMore))
         }
         let (before, after) = (reachable(old.assets, under: new), reachable(new.assets, under: new))
         if Set(before) != Set(after) {
@@ -281,7 +281,8 @@ extension RuleShape {
         case .skipped: return false
         case .whenShort:
             let isShortNoSooner = kind.budgets.allSatisfy { budget in
-                old.kind.budgets.contains { $0.identity == budget.identity && $0.limit <= budget.limit }
+                guard let same = old.kind.budgets.first(where: { $0.identity == budget.identity }) else { return false }
+                return same.limit <= budget.limit && same.countsOnlyFees == budget.countsOnlyFees
             }
             return couldFollow && isShortNoSooner
         }

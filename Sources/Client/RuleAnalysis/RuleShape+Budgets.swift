@@ -12,10 +12,14 @@ extension RuleShape {
         return kind.budgets.filter { !$0.entries(for: asset, on: network, chainID: chainID).isEmpty }
     }
 
-    /// The lowest of their limits, in the smallest unit; nil without a budget.
+    /// The lowest of their limits for payments, in the smallest unit; nil without a budget.
     func limit(of stake: Exposure.Stake) -> Amount? {
+        lowestLimit(of: stake, among: kind.budgets.filter { !$0.countsOnlyFees })
+    }
+
+    private func lowestLimit(of stake: Exposure.Stake, among budgets: [Budget]) -> Amount? {
         guard let network = kind.network, let asset = stake.asset else { return nil }
-        return kind.budgets.flatMap { budget in
+        return budgets.flatMap { budget in
             budget.entries(for: asset, on: network, chainID: chainID).map { budget.limit.amount(decimals: $0.decimals) }
         }.min()
     }
@@ -29,7 +33,8 @@ extension RuleShape {
             // Either of the two can take the whole budget.
             let room = most.reduced(by: lowestFee)
             part.coinLimit = Limit(.units(min(coins ?? room, room)))
-            if subject.isTransaction { part.feeLimit = Limit(.units(min(fee ?? most, most))) }
+            let forFees = lowestLimit(of: .coin, among: kind.budgets) ?? most
+            if subject.isTransaction { part.feeLimit = Limit(.units(min(fee ?? forFees, forFees))) }
         }
         let named = stakes.compactMap { $0.0.asset }.filter { $0 != .coin }
         guard !named.isEmpty, tokens != .zero else { return [part] }

@@ -14,11 +14,13 @@ struct SweepAdmissionTests {
         var left = 10
         var symbol = "ETH"
         var whenShort = Reason.overBudget
+        var countsOnlyFees = false
 
         mutating func add(_ cost: Int) -> RulesForecast.Outcome {
             guard cost > 0 else { return .init(reason: .notPermitted, explanation: nil) }
             guard cost <= left else {
-                return .init(reason: whenShort, explanation: nil, shortBudget: .init(name: "daily", symbol: symbol))
+                let short = RulesForecast.ShortBudget(name: "daily", symbol: symbol, countsOnlyFees: countsOnlyFees)
+                return .init(reason: whenShort, explanation: nil, shortBudget: short)
             }
             left -= cost
             return .init(reason: nil, explanation: nil)
@@ -57,6 +59,15 @@ struct SweepAdmissionTests {
         let claim = Claim(topUp: 1, move: 20)
         #expect(verdicts(claim, in: OneBudget(symbol: "USDC", whenShort: .approvalRequired)) == ["begin"])
         #expect(verdicts(claim, in: OneBudget(whenShort: .approvalRequired)) == ["over_budget"])
+    }
+
+    @Test("a budget in the swept coin is for fees if it counts only those", arguments: [true, false])
+    func feesOfCoin(countsOnlyFees: Bool) {
+        let admission = SweepAdmission(forecast: OneBudget(countsOnlyFees: countsOnlyFees), symbol: "ETH")
+        let areOfFees = admission.verdicts(on: [Claim(move: 11)], after: []).map { verdict -> Bool? in
+            if case .leave(let obstacle) = verdict { obstacle.isOfFees } else { nil }
+        }
+        #expect(areOfFees == [countsOnlyFees])
     }
 
     @Test("sweeps that have begun come first, then the largest")

@@ -57,7 +57,7 @@ struct SweepAdmission<Forecast: SweepForecast> {
     }
 
     let forecast: Forecast
-    /// The symbol of what is swept. A budget of any other asset is for fees.
+    /// The symbol of what is swept.
     let symbol: String
 
     /// - Parameter candidates: in the order of their ranks.
@@ -92,7 +92,7 @@ struct SweepAdmission<Forecast: SweepForecast> {
         for (place, outcome) in outcomes.enumerated() {
             guard let reason = outcome.reason else { continue }
             if let budget = outcome.shortBudget {
-                let isOfFees = budget.symbol != symbol
+                let isOfFees = isForFees(budget)
                 // People can approve a large deposit, but must not get a request for each top-up.
                 guard reason != .approvalRequired || isOfFees && risksGas else { continue }
                 return SweepObstacle(reason: .overBudget, sentence: sentence(about: budget), isOfFees: isOfFees)
@@ -105,9 +105,13 @@ struct SweepAdmission<Forecast: SweepForecast> {
         return nil
     }
 
+    private func isForFees(_ budget: RulesForecast.ShortBudget) -> Bool {
+        budget.countsOnlyFees || budget.symbol != symbol
+    }
+
     private func sentence(about budget: RulesForecast.ShortBudget) -> String {
         let raise = "raise the limit with renclave rules budget."
-        if budget.isTooSmall, budget.symbol == symbol {
+        if budget.isTooSmall, !isForFees(budget) {
             return "The budget \(budget.name.quoted) is too small: a deposit is always swept in full, so the members "
                 + "must \(raise)"
         }

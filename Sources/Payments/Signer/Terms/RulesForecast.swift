@@ -35,6 +35,7 @@ struct RulesForecast {
     struct ShortBudget {
         let name: String
         let symbol: String
+        var countsOnlyFees = false
         /// Whether the payment alone is more than the limit, so that waiting doesn't help.
         var isTooSmall = false
         /// In milliseconds.
@@ -210,8 +211,8 @@ struct RulesForecast {
         }
         guard taken[budget.name, default: .zero] + cost > left else { return nil }
         let short = ShortBudget(
-            name: budget.name, symbol: budget.identity.symbol, isTooSmall: cost > budget.limit,
-            fullIn: statuses.first { $0.name == budget.name }?.fullIn)
+            name: budget.name, symbol: budget.identity.symbol, countsOnlyFees: budget.countsOnlyFees,
+            isTooSmall: cost > budget.limit, fullIn: statuses.first { $0.name == budget.name }?.fullIn)
         return Outcome(
             reason: .overBudget, explanation: "The budget \(name) doesn't have enough left.", shortBudget: short)
     }

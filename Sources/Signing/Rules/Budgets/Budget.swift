@@ -40,17 +40,19 @@ package struct Budget: Sendable {
     package let window: String
     /// One asset, on all its chains.
     package let assets: [Names.KnownAsset]
+    /// Whether it leaves payments uncounted. A rule has such a budget only beside one that counts them.
+    package let countsOnlyFees: Bool
 
     package var name: String { identity.name }
 
     /// For JSON and stored texts, such as `20000 USDC per 24h`.
-    package var plainWords: String { "\(identity.text(limit)) per \(window)" }
+    package var plainWords: String { "\(identity.text(limit))\(countsOnlyFees ? " in fees" : "") per \(window)" }
 
     /// For people, such as `20,000 USDC per 24h`.
     package var words: String { plainWords.withThousands }
 
     init(_ node: JSONNode, names: Names) throws {
-        let object = try node.object(["name", "limit", "window"])
+        let object = try node.object(["name", "limit", "window", "only_fees"])
         let written = try object.required("limit")
         let parts = written.kind == .string ? try written.string().split(separator: " ", maxSplits: 1) : []
         guard parts.count == 2 else {
@@ -65,6 +67,10 @@ package struct Budget: Sendable {
                 hint: #"add it to "assets", for example {"symbol":"ETH","chain":"ethereum","chain_id":1}"#)
         }
         limit = WholeUnits(try written.amount(parts[0], of: symbol, decimals: decimals), decimals: decimals)
+        countsOnlyFees = try object["only_fees"]?.truth() ?? false
+        if countsOnlyFees, !assets.contains(where: { $0.contract == nil }) {
+            throw written.refusal(.badRules, "must be in a chain's coin, because the budget counts only fees")
+        }
         window = try object.required("window").string()
         guard let milliseconds = Self.milliseconds(of: window), Identity.windows.contains(milliseconds) else {
             throw try object.required("window").refusal(
@@ -97,7 +103,7 @@ package struct Budget: Sendable {
                 sum = sum + WholeUnits(amount, decimals: entry.decimals)
             }
         }
-        for money in intent.spending { count(money.amount, of: money.asset) }
+        for money in intent.spending where !countsOnlyFees { count(money.amount, of: money.asset) }
         if let fee = intent.fee { count(fee.amount, of: .coin) }
         return sum
     }

@@ -50,7 +50,16 @@ final class Vocabulary: Sendable {
             }
             return name
         }
-        return budgets.filter { names.contains($0.name) }
+        let listed = budgets.filter { names.contains($0.name) }
+        // So a fee budget only ever narrows a rule, and no check takes its asset for counted when it isn't.
+        let counted = Set(listed.filter { !$0.countsOnlyFees }.map(\.identity.symbol))
+        if let alone = listed.first(where: { !counted.contains($0.identity.symbol) }) {
+            throw node.refusal(
+                .badRules,
+                "includes \"\(alone.name)\", which counts only fees, but no other budget in \(alone.identity.symbol)",
+                hint: #"add one, or remove "only_fees" from that budget"#)
+        }
+        return listed
     }
 
     private static func asset(_ node: JSONNode, _ formats: any AddressFormats) throws -> Names.KnownAsset {

@@ -23,10 +23,12 @@ function paysOnlyFees({ name, limit }, rules, assets) {
   return !isToken && users.length > 0 && users.every(paysNoCoins);
 }
 
-function readBudget(budget, rules, assets) {
+// `feeBudgets` are the names of those that the document marks with `only_fees`.
+function readBudget(budget, rules, assets, feeBudgets = []) {
   const [name, limit, left] = [asText(budget.name), asText(budget.limit), asText(budget.left)];
   return {
-    name, limit, left, window: asText(budget.window), isForFees: paysOnlyFees({ name, limit }, rules, assets),
+    name, limit, left, window: asText(budget.window),
+    isForFees: feeBudgets.includes(name) || paysOnlyFees({ name, limit }, rules, assets),
     share: Math.min(1, Math.max(0, parseFloat(left) / parseFloat(limit))) || 0,
     returning: asText(budget.next_return), next: asNumber(budget.next_return_in_ms), full: asNumber(budget.full_in_ms),
   };
@@ -53,9 +55,11 @@ function budgetRow({ name, limit, left, window: period, share, returning, next, 
   });
 }
 
-function budgetsSection(answer, rules, assets) {
+function budgetsSection(answer, rules, fields) {
   if (!answer) return el("p.notice.wait", "The gateway didn’t report how much is left in the budgets.");
-  const budgets = asObjects(answer.budgets, 256).map((budget) => readBudget(budget, rules, assets));
+  const assets = asObjects(fields.assets, 1024);
+  const feeBudgets = asObjects(fields.budgets, 256).filter((each) => each.only_fees === true).map(({ name }) => name);
+  const budgets = asObjects(answer.budgets, 256).map((budget) => readBudget(budget, rules, assets, feeBudgets));
   const isQuiet = ({ isForFees, left, share }) => isForFees && (!left || share > LOW);
   const fees = budgets.filter(isQuiet);
   const feesRow = fees.length > 0 && item({

@@ -96,7 +96,7 @@ function showRules(answer) {
   ].filter(Boolean);
   return [
     waiting.length > 0 && section("Proposed", list(waiting.map(proposalRow))),
-    missingRules(answer) ?? [directoryLinks(answer), budgetsSection(budgets, rules, asObjects(fields.assets, 1024)),
+    missingRules(answer) ?? [directoryLinks(answer), budgetsSection(budgets, rules, fields),
       section("What can be signed",
         el("p.muted.lead", "The first matching rule with budget left applies. Everything else is refused."),
         list(rules.map(ruleRow)))],

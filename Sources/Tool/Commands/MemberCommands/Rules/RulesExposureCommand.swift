@@ -122,10 +122,12 @@ struct RulesExposureCommand: ToolCommand {
         rows += labelled("  In total", totals(exposures, names: names))
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
+            let fees =
+                exposure.budgets.first(where: \.countsOnlyFees).map { "at most \($0.words)" }
+                ?? "up to these amounts on fees"
             let none =
                 exposure.staysInOwnWallets
-                ? "no example, because only the enclave knows these addresses; a thief can still spend up to "
-                    + "these amounts on fees"
+                ? "no example, because only the enclave knows these addresses; a thief can still spend \(fees)"
                 : "no example found, so the amounts are only upper bounds"
             let ofRule = exposures.filter { $0.rule == exposure.rule }
             // A rule that pays only the quorum's wallets must not show a cancellation as its example.
