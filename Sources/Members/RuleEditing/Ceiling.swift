@@ -17,19 +17,23 @@ struct Ceiling {
     private static let feeFactor: UInt64 = 10
 
     /// The first one is for the payments.
-    let budgets: [(name: String, limit: String)]
+    let budgets: [NewBudget]
     let conditions: [JSONMember]
 
     fileprivate init(_ amount: String, above daily: DailyRules) {
         let name = daily.label.map { "\($0), ceiling" } ?? "ceiling"
         let limit = amount.hasSuffix(" \(daily.symbol)") ? amount : "\(amount) \(daily.symbol)"
-        budgets = [(name, limit)] + daily.limits.dropFirst().map { ("\(name) fees", $0.text) }
+        let fees = daily.limits.dropFirst().map { daily.budget("\(name) fees", of: $0) }
+        budgets = [daily.budget(name, of: (daily.symbol, limit))] + fees
         let digits = daily.mostFee.prefix { $0 != " " }
         let fee = WholeUnits(String(digits)) ?? .zero
         let raised = WholeUnits(fee.smallestUnits.times(Self.feeFactor), decimals: fee.decimals)
         conditions = daily.conditions(
             mostFee: "\(raised)\(daily.mostFee.dropFirst(digits.count))", budgets: budgets.map(\.name))
     }
+
+    /// Whether people would take a budget with this name for a ceiling's, so that no limit may continue it.
+    static func isName(ofBudget name: String) -> Bool { name.hasSuffix("ceiling") || name.hasSuffix("ceiling fees") }
 
     /// Labels and texts for the author.
     func summary(approvals: Int) -> [(String, String)] {
@@ -64,11 +68,12 @@ extension RulesDraft {
             hint: "First run: \(command.joined(separator: " "))")
     }
 
-    /// For a new rule that lets approvers do more with a wallet that has a ceiling.
-    mutating func warnOfCeilings(_ ceilings: [Rule], exceededBy name: String) {
+    /// Refuses a new rule that lets approvers pay an asset beyond these ceilings.
+    func requireNone(ofExceeded ceilings: [Rule]) throws(CommandFailure) {
         guard !ceilings.isEmpty else { return }
-        remarks.append(
-            "Warning: The new rule \(name.quoted) lets approvers EXCEED THE CEILING of "
-                + "\(ceilings.map(\.name.quoted).joined(separator: ", ")). See docs/guides/everyday-rules.md.")
+        let names = ceilings.map(\.name.quoted).joined(separator: ", ")
+        throw .failed(
+            "This limit would let approvers exceed the ceiling of \(names). Nothing was written.",
+            hint: "To raise the ceiling, use renclave rules budget. For a limit that adds to it, pass --additional.")
     }
 }

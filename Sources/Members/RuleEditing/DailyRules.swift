@@ -32,8 +32,14 @@ package struct DailyRules {
         /// nil for the derived wallets of ``seedType``.
         package var wallet: Names.KnownWallet?
         var seedType = "hot"
-        /// Each is `NAME=ADDRESS` or an address. With none, anyone is paid.
+        /// Each is `NAME=ADDRESS` or an address. With none, a new document pays anyone.
         package var receivers: [String] = []
+        /// Whether a limit pays anyone even if it's added to rules that have an allowlist.
+        package var paysAnyone = false
+        /// Whether a limit is meant to add to one that the caller already has for the asset.
+        package var isAdditional = false
+        /// A sweep's limit is sized for money that stays the quorum's, so its fees always get their own.
+        var isForSweeps = false
 
         package init(daily: String, on network: Network, chainID: ChainID?) {
             self.daily = daily
@@ -52,9 +58,13 @@ package struct DailyRules {
     let token: (symbol: String, contract: String, decimals: Int)?
     /// The contract of ``token``, as the enclave reads it.
     let tokenAddress: Address?
-    /// With their symbols. The first one is for the payments.
+    /// With their symbols. The first one is for the payments, and a second one for the fees.
     let limits: [(symbol: String, text: String)]
     let mostFee: String
+    /// The entries of another rule's `to`, if the terms name no recipients.
+    var inheritedRecipients: [String] = []
+    /// The names of the document's budgets that stand in for new ones, by the names that those would have.
+    var continuedBudgets: [String: String] = [:]
 
     /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
     package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
@@ -81,12 +91,12 @@ package struct DailyRules {
             }
             limits = [limit(terms.daily, token.symbol)]
             feeSymbol = token.symbol
-        } else if let token {
+        } else if token != nil || terms.isForSweeps {
             let usual = known?.fees.daily ?? (network.family.hasManyCoins ? KnownChain.usualFees.daily : nil)
             guard let fees = terms.dailyFees ?? usual else {
                 throw .misuse("A token on \(network.name) requires --daily-fees, in \(coin).")
             }
-            limits = [limit(terms.daily, token.symbol), limit(fees, coin)]
+            limits = [limit(terms.daily, token?.symbol ?? coin), limit(fees, coin)]
             feeSymbol = coin
         } else {
             guard terms.dailyFees == nil else {
@@ -134,9 +144,17 @@ package struct DailyRules {
         window == Self.window ? "daily \(symbol)" : "\(symbol) per \(window)"
     }
 
-    private func budgetName(_ symbol: String) -> String {
-        guard let label else { return Self.budgetName(symbol) }
-        return symbol == limits[0].symbol ? label : "\(label), fees"
+    func budget(_ name: String, of limit: (symbol: String, text: String)) -> NewBudget {
+        NewBudget(name: continuedBudgets[name] ?? name, symbol: limit.symbol, limit: limit.text)
+    }
+
+    /// One for each of ``limits``.
+    private var limitBudgets: [NewBudget] {
+        let payments = budget(label ?? Self.budgetName(symbol), of: limits[0])
+        guard limits.count == 2 else { return [payments] }
+        var fees = budget(label.map { "\($0), fees" } ?? Self.budgetName(coin), of: limits[1])
+        fees.countsOnlyFees = token == nil
+        return [payments, fees]
     }
 
     // MARK: The document
@@ -149,6 +167,7 @@ package struct DailyRules {
     ) throws(CommandFailure) -> String {
         let subjects = String(JSONValue.object(subjects(caller: name)).spaced.dropFirst().dropLast())
         let lists = [("wallets", terms.wallet.map { [$0.json] } ?? []), ("assets", assets), ("addresses", addresses)]
+        let limits = budgets.map(\.json)
         let approvals = UsualApprovers.fields(approvals: manifest.manifestSet.threshold, names: nil, passkeys: 0)
         let approved = ceiling.map {
             "{\"name\": \"approved payments\", \(subjects),\n     "
@@ -157,7 +176,7 @@ package struct DailyRules {
         let text = """
             {
             \(try FirstRules.opening(for: manifest, in: session))
-            \(([("callers", [caller])] + lists + [("budgets", budgets)]).map(Self.list).joined(separator: "\n"))
+            \(([("callers", [caller])] + lists + [("budgets", limits)]).map(Self.list).joined(separator: "\n"))
               "rules": [
                 {"name": "daily payments", \(subjects),
                  \(JSONValue.object(conditions).spaced.dropFirst()),
@@ -219,23 +238,21 @@ package struct DailyRules {
 
     var chainWord: ChainWord { ChainWord(terms.network, chainID: terms.chainID) }
 
-    /// The names and addresses on the new allowlist.
+    /// The names and addresses that the terms put on the new allowlist.
     var allowlist: [String] { receivers.map { name, address in name ?? address } }
 
-    var budgets: [JSONValue] {
-        let all = limits.map { (name: budgetName($0.symbol), limit: $0.text) } + (ceiling?.budgets ?? [])
-        return all.map {
-            .fields(["name": .string($0.name), "limit": .string($0.limit), "window": .string(Self.window)])
-        }
-    }
+    /// Whether the new rules have an allowlist.
+    var hasAllowlist: Bool { !allowlist.isEmpty || !inheritedRecipients.isEmpty }
+
+    var budgets: [NewBudget] { limitBudgets + (ceiling?.budgets ?? []) }
 
     /// Of the asset that is paid.
     var symbol: String { limits[0].symbol }
 
     /// The budget that counts the fees.
-    var feeBudget: String { budgetName(limits[limits.count - 1].symbol) }
+    var feeBudget: String { limitBudgets[limits.count - 1].name }
 
-    var conditions: [JSONMember] { conditions(mostFee: mostFee, budgets: limits.map { budgetName($0.symbol) }) }
+    var conditions: [JSONMember] { conditions(mostFee: mostFee, budgets: limitBudgets.map(\.name)) }
 
     func conditions(mostFee: String, budgets: [String]) -> [JSONMember] {
         let family = terms.network.family
@@ -243,7 +260,7 @@ package struct DailyRules {
         return Self.members([
             ("contract", token.map { .string($0.symbol) }),
             ("method", isCall ? .string("transfer(address,uint256)") : nil),
-            ("to", receivers.isEmpty ? nil : .array(allowlist.map(JSONValue.string))),
+            ("to", hasAllowlist ? .array((allowlist + inheritedRecipients).map(JSONValue.string)) : nil),
             ("max_fee", .string(mostFee)), ("also", family.hasCancellations ? .array([.string("cancel")]) : nil),
             ("budgets", .array(budgets.map(JSONValue.string))),
         ])
@@ -269,7 +286,7 @@ package struct DailyRules {
     }
 
     private var feeBudgetNotes: [String] {
-        guard limits.count == 2, let fee = countedFee,
+        guard token != nil, limits.count == 2, let fee = countedFee,
             let budget = Amount(String(limits[1].text.prefix { $0 != " " }), decimals: terms.network.coin.decimals)
         else { return [] }
         let count = budget.divided(by: fee.units).quotient.description.withThousands

@@ -26,19 +26,29 @@ package struct DepositTerms {
 extension RulesDraft {
     /// Adds a rule that moves deposits to one wallet, and for a token another one that pays them their fees.
     ///
-    /// - Parameter entry: for `callers`; nil if the document has it.
+    /// - Parameters:
+    ///   - given: the rule's name; nil for one such as `sweep USDC on Base`.
+    ///   - entry: for `callers`; nil if the document has it.
     package mutating func addDeposits(
-        _ deposits: DepositTerms, within daily: DailyRules, named name: String, caller: String, entry: JSONValue?
+        _ deposits: DepositTerms, within limit: DailyRules.Terms, named given: String?, caller: String,
+        entry: JSONValue?
     ) throws(CommandFailure) {
-        let network = daily.terms.network
+        let network = limit.network
         guard network.family.paysOwnWallets else {
             throw .misuse("Sweeps are only supported on EVM chains, Solana and Tron.")
         }
+        var terms = limit
+        terms.isForSweeps = true
+        let subject = try DailyRules(terms).subject
+        let name = given ?? "sweep \(subject)"
+        var daily = try DailyRules(terms, label: name)
         try daily.requireSweepableChain()
         guard !before.rules.contains(where: { $0.name == name }) else {
             throw .failed("The rule \(name.quoted) already exists.", hint: "Choose another name with --name.")
         }
         for wallet in [deposits.destination, deposits.gasWallet] { try requireWallet(wallet, on: network) }
+        daily.continuedBudgets = try addOrContinue(daily.budgets)
+        remarks += daily.remarks
         try addVocabulary(of: daily, callerEntry: entry)
         let shared = daily.subjects(caller: caller).filter { $0.name != "seed_types" }
         func rule(_ name: String, _ fields: [(name: String, value: JSONValue?)], _ rest: [JSONMember]) -> JSONValue {

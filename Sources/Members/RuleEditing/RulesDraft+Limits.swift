@@ -25,78 +25,113 @@ package struct LimitApprovals {
 
 extension RulesDraft {
     /// Adds a rule that pays one asset within budgets of its own, with all that it names. People approve more, up to
-    /// its ceiling. Without one they approve anything, unless a rule with approvals is already for this caller, wallet
-    /// and chain, or the wallet has another ceiling.
+    /// its ceiling. If the caller already has this very limit, it only adds the ceiling.
     ///
     /// - Parameters:
-    ///   - name: of the rule, and the label of `daily`.
+    ///   - name: of the rule, and the label of `asked`.
     ///   - entry: for `callers`; nil if the document has the caller.
     ///   - approvals: nil if the rule pays without any.
     package mutating func addLimit(
-        _ daily: DailyRules, named name: String, caller: String, entry: JSONValue?, approvals: LimitApprovals? = nil
+        _ asked: DailyRules, named name: String, caller: String, entry: JSONValue?, approvals: LimitApprovals? = nil
     ) throws(CommandFailure) {
         guard let members = manifest?.manifestSet else { throw .misuse("Specify your quorum file with --quorum.") }
-        guard !before.rules.contains(where: { $0.name == name }) else {
-            throw .failed(
-                "The rule \(name.quoted) already exists.",
-                hint: "To change its limit: renclave rules budget AMOUNT SYMBOL --name \(name.shellWord)")
-        }
-        let scope = daily.scope(for: caller)
-        if daily.ceiling != nil { try requireNoRule(exceedingCeilingFor: scope) }
-        try addVocabulary(of: daily, callerEntry: entry)
-
-        func rule(_ name: String, _ conditions: [JSONMember]) -> JSONValue {
-            .object([JSONMember(name: "name", value: .string(name))] + daily.subjects(caller: caller) + conditions)
-        }
+        var daily = asked
+        if daily.ceiling != nil { try requireNoRule(exceedingCeilingFor: daily.scope(for: caller)) }
         let usual = UsualApprovers(
             in: before, of: caller, members: members, ceilings: daily.ceiling == nil ? [] : before.ceilings)
-        let own = try places(.fitting) { $0.isFor(caller, daily.terms) }
-        let beside = own.map { before.rules[$0] }
-        let terms = approvals.map { fields(of: $0, usual: usual, beside: beside) } ?? []
-        let limit = rule(name, daily.conditions + terms)
-        let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
-        if approvals == nil, !paying.isEmpty {
-            remarks.append(
-                "Warning: \(caller.quoted) can already pay this asset under \(names(of: paying)), and the new "
-                    + "limit ADDS to that. To change an existing limit instead, use renclave rules budget.")
+        let own = try places(.fitting) { $0.isFor(caller, asked.terms) }
+        let paying = own.filter { place in
+            let rule = before.rules[place]
+            return rule.approvals == 0 && rule.paysOthers && rule.mayPay(asked)
         }
-        // The first rule that matches decides, so the new one must come before one that asks more of people.
+        let isSecondLimit = approvals == nil && !paying.isEmpty && !daily.terms.isAdditional
+        if isSecondLimit, paying.count == 1, let ceiling = daily.ceiling, has(daily, at: paying[0]) {
+            if daily.allowlist.isEmpty { daily.inheritedRecipients = list("to", of: paying[0]) }
+            daily.continuedBudgets = try addOrContinue(ceiling.budgets)
+            try addVocabulary(of: daily, callerEntry: entry)
+            addCeiling(of: daily, named: name, caller: caller, usual)
+            return remarks.append("Note: \(names(of: paying)) already has this limit, so only the ceiling is new.")
+        }
+        try requireNoRule(named: name)
+        if isSecondLimit { throw secondLimit(of: caller, beside: paying) }
+        if approvals != nil, daily.ceiling == nil, !daily.terms.isAdditional {
+            try requireNone(ofExceeded: before.ceilings(around: daily.scope(for: caller)).filter { $0.mayPay(asked) })
+        }
+        daily.continuedBudgets = try addOrContinue(daily.budgets)
+        daily.inheritedRecipients = try recipients(
+            toInheritBy: daily, of: caller, approvals: approvals?.count ?? 0, preferring: paying)
+        remarks += daily.remarks
+        try addVocabulary(of: daily, callerEntry: entry)
+
+        let terms = approvals.map { fields(of: $0, usual: usual, beside: own.map { before.rules[$0] }) } ?? []
         let asking = own.filter {
             before.rules[$0].kind.reliesOnApprovers || before.rules[$0].approvals > approvals?.count ?? 0
         }
-        if let first = asking.first {
-            text.insert(limit, before: ["rules", .element(first)])
-            let outcome =
-                approvals == nil ? "pays without approvals" : "payments that exceed its budgets are still handled there"
-            remarks.append("Note: The new rule comes before \(names(of: asking)), and \(outcome).")
-        } else {
-            text.append(limit, to: "rules")
-        }
-        let ceilings = before.ceilings(around: scope)
-        if let ceiling = daily.ceiling {
-            text.append(rule("\(name), ceiling", ceiling.conditions + usual.fields), to: "rules")
-            remarkOnApprovers(usual, of: "\(name), ceiling")
-        } else if asking.isEmpty, ceilings.isEmpty {
-            let fallback = unusedName("anything else on \(daily.chainName)")
-            let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
-            text.append(rule(fallback, [allows] + usual.fields), to: "rules")
-            remarkOnApprovers(usual, of: fallback)
-        } else if approvals != nil {
-            warnOfCeilings(ceilings.filter { $0.mayPay(daily) }, exceededBy: name)
+        insert(daily.rule(name, for: caller, daily.conditions + terms), before: asking, asksPeople: approvals != nil)
+        if daily.ceiling != nil {
+            addCeiling(of: daily, named: name, caller: caller, usual)
         } else if asking.isEmpty {
-            remarks.append(
-                "Note: This wallet has a ceiling, so payments above the new limit are refused. To let approvers pay "
-                    + "more, use --ceiling.")
+            addFallback(behind: daily, caller: caller, usual)
         }
-        if approvals == nil, let warning = warning(ofPayingAnyone: daily) { remarks.append(warning) }
     }
 
-    /// Set if a limit has no allowlist although other rules have one, because authors expect theirs to apply.
-    package func warning(ofPayingAnyone daily: DailyRules) -> String? {
-        let hasAllowlist = before.rules.contains { $0.paysOthers && $0.receivers.payees != nil }
-        guard hasAllowlist, daily.terms.receivers.isEmpty else { return nil }
-        return "WARNING: The new rule can pay \(daily.subject) to ANYONE. The allowlists of your other rules don't "
-            + "apply to it. To give it one, pass --to NAME or --to NAME=ADDRESS for each recipient."
+    /// Whether a rule already has the daily amounts and the recipients that the terms name.
+    private func has(_ daily: DailyRules, at place: Int) -> Bool {
+        let listed = Set(list("to", of: place))
+        let namesRecipients = daily.terms.paysAnyone || !daily.allowlist.isEmpty
+        guard !namesRecipients || listed == Set(daily.allowlist) else { return false }
+        let budgets = before.rules[place].budgets.filter { $0.isDaily && !$0.countsOnlyFees }
+        return daily.limits.prefix(daily.terms.dailyFees == nil ? 1 : 2).allSatisfy { symbol, text in
+            let amount = WholeUnits(String(text.prefix { $0 != " " }))
+            return budgets.contains { $0.identity.symbol == symbol && $0.limit == amount }
+        }
+    }
+
+    private func requireNoRule(named name: String) throws(CommandFailure) {
+        guard let rule = before.rules.first(where: { $0.name == name }) else { return }
+        let budget = (rule.budgets.first?.name).map { " --name \($0.shellWord)" } ?? ""
+        throw .failed(
+            "The rule \(name.quoted) already exists.",
+            hint: "To change its limit: renclave rules budget AMOUNT SYMBOL\(budget)")
+    }
+
+    private func secondLimit(of caller: String, beside paying: [Int]) -> CommandFailure {
+        .failed(
+            "\(caller.quoted) can already pay this asset under \(names(of: paying)), and a second limit would add to "
+                + "that. Nothing was written.",
+            hint: "To change the limit, use renclave rules budget. To give it a ceiling, pass its present amount as "
+                + "--daily, without --to or --daily-fees. For two limits that add up, pass --additional.")
+    }
+
+    /// The first rule that matches decides, so a new one must come before those that ask more of people.
+    private mutating func insert(_ limit: JSONValue, before asking: [Int], asksPeople: Bool) {
+        guard let first = asking.first else { return text.append(limit, to: "rules") }
+        text.insert(limit, before: ["rules", .element(first)])
+        let outcome = asksPeople ? "payments that exceed its budgets are still handled there" : "pays without approvals"
+        remarks.append("Note: The new rule comes before \(names(of: asking)), and \(outcome).")
+    }
+
+    private mutating func addCeiling(of daily: DailyRules, named name: String, caller: String, _ usual: UsualApprovers)
+    {
+        guard let ceiling = daily.ceiling else { return }
+        text.append(daily.rule("\(name), ceiling", for: caller, ceiling.conditions + usual.fields), to: "rules")
+        remarkOnApprovers(usual, of: "\(name), ceiling")
+    }
+
+    /// Lets approvers sign anything, unless that gets past a ceiling, or past allowlists that bind them so far.
+    private mutating func addFallback(behind daily: DailyRules, caller: String, _ usual: UsualApprovers) {
+        let approversPayAnyone = before.rules.contains {
+            $0.kind.reliesOnApprovers && $0.kind.allowsTransactions && $0.receivers.payees == nil
+        }
+        guard before.ceilings(around: daily.scope(for: caller)).isEmpty, approversPayAnyone || !daily.hasAllowlist
+        else {
+            return remarks.append(
+                "Note: No rule was added for payments above the new limit. To let approvers pay more, use --ceiling.")
+        }
+        let name = unusedName("anything else on \(daily.chainName)")
+        let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
+        text.append(daily.rule(name, for: caller, [allows] + usual.fields), to: "rules")
+        remarkOnApprovers(usual, of: name)
     }
 
     private mutating func remarkOnApprovers(_ usual: UsualApprovers, of rule: String) {
@@ -127,9 +162,8 @@ extension RulesDraft {
         return candidates.first { candidate in !before.rules.contains { $0.name == candidate } } ?? name
     }
 
-    /// Adds what the new rules refer to.
+    /// Adds what the new rules refer to, except their budgets.
     mutating func addVocabulary(of daily: DailyRules, callerEntry: JSONValue?) throws(CommandFailure) {
-        remarks += daily.remarks
         if let callerEntry { text.append(callerEntry, to: "callers") }
         if let wallet = daily.terms.wallet { try addEntry(of: wallet) }
         for asset in daily.assets where !hasAsset(asset, of: daily) { text.append(asset, to: "assets") }
@@ -137,7 +171,6 @@ extension RulesDraft {
             text.append(address, to: "addresses")
         }
         for name in Set(daily.allowlist).sorted() { extend(name, to: daily.chainWord) }
-        for budget in daily.budgets { text.append(budget, to: "budgets") }
     }
 
     /// An entry that differs is added all the same, and the check of the result names the clash.
@@ -156,6 +189,12 @@ extension RulesDraft {
             known.name == entry.text("name") && known.network == network.name
                 && known.address == entry.text("address").flatMap(network.address)
         }
+    }
+}
+
+extension DailyRules {
+    fileprivate func rule(_ name: String, for caller: String, _ conditions: [JSONMember]) -> JSONValue {
+        .object([JSONMember(name: "name", value: .string(name))] + subjects(caller: caller) + conditions)
     }
 }
 

@@ -85,7 +85,7 @@ extension RulesDraft {
                 text.append(contentsOf: missing.map(JSONValue.string), to: "to", in: ["rules", .element(place)])
             }
             used.formUnion(chosen)
-            remarks += warnings(of: group, in: chosen).filter { !remarks.contains($0) }
+            remarks += notes(onRulesThatPayAnyoneOn: group[0].chain, beside: chosen).filter { !remarks.contains($0) }
         }
         if let unused = try places(choice, fitting: { _ in false }).first(where: { !used.contains($0) }) {
             throw inapplicable(unused, to: recipients)
@@ -110,8 +110,19 @@ extension RulesDraft {
         if chosen.isEmpty, let other = candidates.first { throw inapplicable(other, to: group) }
         let withList = chosen.filter { before.rules[$0].receivers.payees != nil }
         let isRepeat = withList.allSatisfy { Set(list("to", of: $0)).isSuperset(of: group.map(\.entry.name)) }
-        if !isRepeat { try requireAlike(withList, in: ["to"], choice) }
+        guard !isRepeat else { return chosen }
+        try requireAlike(withList, in: ["to"], choice)
+        let wider = withList.filter { isForOtherChainsToo($0, beside: chain) }
+        guard wider.isEmpty || choice != .fitting else {
+            throw .failed(
+                "The allowlist of \(names(of: wider)) also applies to chains other than \(chain). Nothing was written.",
+                hint: "If the recipient has this address on all of them, choose the rules with --rule NAME.")
+        }
         return chosen
+    }
+
+    private func isForOtherChainsToo(_ place: Int, beside chain: ChainWord) -> Bool {
+        chain.chainID != nil && before.rules[place].chainIDs.identifiers?.count != 1
     }
 
     private func inapplicable(_ place: Int, to recipients: [NewRecipient]) -> CommandFailure {
@@ -120,21 +131,13 @@ extension RulesDraft {
             "The rule \(names(of: [place])) doesn't apply to \(chains). Choose a different rule with --rule.")
     }
 
-    private func warnings(of group: [NewRecipient], in chosen: [Int]) -> [String] {
-        let (chain, subject) = (group[0].chain, group.count == 1 ? "this address" : "these addresses")
-        var warnings: [String] = []
-        let wider = chosen.filter { chain.chainID != nil && before.rules[$0].chainIDs.identifiers?.count ?? 1 > 1 }
-        if !wider.isEmpty {
-            warnings.append(
-                "Warning: The enclave now also permits \(subject) on the other chains covered by \(names(of: wider)).")
-        }
+    private func notes(onRulesThatPayAnyoneOn chain: ChainWord, beside chosen: [Int]) -> [String] {
         let open = openRules(on: chain.network).filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
-        if !open.isEmpty {
-            warnings.append(
-                "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
-                    + "To pay only listed recipients, run the command again with --only.")
-        }
-        return warnings
+        guard !open.isEmpty else { return [] }
+        return [
+            "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
+                + "To pay only listed recipients, run the command again with --only."
+        ]
     }
 
     /// Gives each address its name, unless the document has done so.

@@ -85,23 +85,34 @@ extension RulesDraft {
             "Note: Signers will hold its payments for approval. That doesn't stop someone who has a caller's key.")
     }
 
-    /// Removes whole rules, with the budgets that no other rule uses.
+    /// Removes whole rules. Their budgets stay, so that a limit that replaces them doesn't start from zero.
     package mutating func removeRules(_ names: [String]) throws(CommandFailure) {
         let chosen = try places(.named(names)) { _ in false }
-        let kept = before.rules.filter { !names.contains($0.name) }.flatMap(\.budgets).map(\.name)
-        for place in chosen.reversed() {
-            text.remove(["rules", .element(place)])
-            for budget in before.rules[place].budgets where !kept.contains(budget.name) {
-                if let entry = text.entry(in: "budgets", budget.name) { text.remove(entry) }
-            }
-        }
+        for place in chosen.reversed() { text.remove(["rules", .element(place)]) }
+        let left = budgetsWithoutRules
+        guard !left.isEmpty else { return }
+        remarks.append(
+            "Note: The rules keep \(left.quotedNames), so that what was spent counts against a new limit for the same "
+                + "asset. If you add none: renclave rules remove budget NAME")
     }
 
-    /// Removes a caller.
+    /// Removes a caller. If rules go with it, so do their budgets, so that a thief's spending doesn't block a rescue.
     package mutating func removeCaller(_ name: String, _ removal: Removal) throws(CommandFailure) {
         try remove(from: "callers", removal) { $1 == name }
-        if removal.choice == .fitting, let entry = text.entry(in: "callers", name) { text.remove(entry) }
+        if removal.choice == .fitting, let entry = text.entry(in: "callers", name) {
+            text.remove(entry)
+            for budget in budgetsWithoutRules {
+                if let unused = text.entry(in: "budgets", budget.name) { text.remove(unused) }
+            }
+        }
         try requireRemoved("caller", name)
+    }
+
+    /// The budgets whose last rule this change has removed.
+    private var budgetsWithoutRules: [Budget] {
+        let used = text.steps(in: ["rules"]).flatMap { text.strings(at: ["rules", $0, "budgets"]) }
+        let others = used + before.unusedBudgets.map(\.name)
+        return before.budgets.filter { !others.contains($0.name) }
     }
 
     /// Removes a budget. A rule keeps at least one, and one for each asset that it can pay.
@@ -109,6 +120,7 @@ extension RulesDraft {
         try remove(from: "budgets", removal) { $1 == name }
         if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
         try requireRemoved("budget", name)
+        guard !before.unusedBudgets.contains(where: { $0.name == name }) else { return }
         remarks.append(
             "Warning: If a remaining rule pays for something that only this budget covered, such as fees, that "
                 + "spending no longer has a limit over time. To check: renclave rules exposure")

@@ -17,7 +17,8 @@ def board(company):
 
 
 def add_limit(person, caller, chain):
-    person.run(None, "rules", "add", "limit", "--caller", caller, "--chain", chain, "--token", "USDC", "--daily", 50)
+    person.run(None, "rules", "add", "limit", "--caller", caller, "--chain", chain, "--token", "USDC", "--daily", 50,
+               "--anyone")
 
 
 def test_first_rules_with_three_limits_are_a_sentence_each_and_whole_on_request(board):

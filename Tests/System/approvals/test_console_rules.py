@@ -28,8 +28,8 @@ def company(share, ceremony, chromium):
         company.run(url, f"""
             renclave rules new --chain base --token USDC --daily 20000 --to Northwind={NORTHWIND}
             renclave rules add wallet --name hot --type hot --data 1
-            renclave rules add limit --caller agent --chain solana --token USDC --daily 100 --wallet hot
-            renclave rules add limit --caller payouts --chain ethereum --daily 2 --wallet hot
+            renclave rules add limit --caller agent --chain solana --token USDC --daily 100 --wallet hot --anyone
+            renclave rules add limit --caller payouts --chain ethereum --daily 2 --wallet hot --anyone
             renclave rules add approver fay fay.json --passkeys 1""")
         company.members.load_file(company.instance)
         yield company

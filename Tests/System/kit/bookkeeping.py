@@ -25,7 +25,7 @@ class Business:
             renclave rules new {ledger.terms} --daily 1000 --wallet hot.wallet
             renclave rules add recipient Ann {self.ann} --no-rule
             renclave rules add deposits {ledger.terms} --to hot --daily 1000000 {fees}
-            renclave rules add deposits {ledger.terms.partition(' --token')[0]} --to hot --daily 1000000""")
+            renclave rules add deposits {ledger.terms.partition(' --token')[0]} --to hot --daily 1000000 {fees}""")
         self.change_rules({"name": "backup", "wallets": ["hot"], "allows": ["export"], "approvals": 2,
                            "recipients": [trial.public_key("alice")]})
         self.wallet = self.members.caller(instance, wallet_name="hot")

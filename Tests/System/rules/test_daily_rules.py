@@ -272,10 +272,8 @@ def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance
     assert "only covers fees" in said(trial, "renclave rules budget 0.03 ETH")
     add = "renclave rules add limit --wallet hot"
     shown = said(trial, f"{add} --chain base --daily 1")
-    assert 'comes before "anything else"' in shown and "ADDS" not in shown
-    trial.run("", "cp rules.json twice.json")
-    assert 'under "daily payments", and the new limit ADDS' in said(
-        trial, f"{add} --chain base --token USDC --daily 1 --file twice.json")
+    assert 'comes before "anything else"' in shown
+    assert "--additional" in said(trial, f"{add} --chain base --token USDC --daily 1", 1)
     assert "agent.pem" in said(trial, f"{add} --caller agent --chain base --token USDC --daily 100")
     trial.run("", f"{add}.wallet --chain solana --token USDC --daily 7")
     assert "already exists" in trial.run("", f"{add} --chain base --daily 2", 1).stderr

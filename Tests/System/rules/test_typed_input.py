@@ -125,7 +125,7 @@ def test_a_token_that_is_not_an_address_can_have_a_second_limit(author, chain):
     terms = f"{chain} --token USDC --daily 100"
     author.starts(terms)
     assets = author.read()["assets"]
-    assert "the new limit ADDS" in author.says(f"add limit {terms} --name second")
+    author.says(f"add limit {terms} --name second --additional")
     assert author.read()["assets"] == assets
     author.starts(f"{terms} --ceiling 500")
     assert "Approvals could exceed this ceiling" in author.refuses(f"add limit {terms} --name second --ceiling 900")
@@ -134,24 +134,32 @@ def test_a_token_that_is_not_an_address_can_have_a_second_limit(author, chain):
 def test_a_token_of_a_test_network_is_not_reused_for_the_main_network(author):
     terms = "--chain aptos --token FOO --daily 5 --daily-fees 1"
     author.starts(f"{terms} --chain-id 2 --contract {APTOS_USDC} --decimals 6")
-    author.says(f"add limit {terms} --chain-id 2 --name second")
+    author.says(f"add limit {terms} --chain-id 2 --name second --additional")
     assert "--contract" in author.refuses(f"add limit {terms} --name third")
 
 
 def test_doubtful_decimals_get_a_warning_on_any_chain(author):
     token = f"--chain-id 100 --coin xDAI --daily 100 --contract {BEN} --decimals 18 --token"
-    assert "can't verify that EURe on chain 100 has 18 decimals" in author.says(f"add limit {token} EURe")
+    assert "can't verify that EURe on chain 100 has 18 decimals" in author.says(f"add limit {token} EURe --anyone")
     for symbol in "USDC", "USDC.e":
         assert "USDC usually has 6" in author.starts(f"{token} {symbol}")
         assert "USDC usually has 6" in author.says("check rules.json")
 
 
-def test_a_limit_that_pays_anyone_beside_an_allowlist_is_confirmed_at_a_terminal(author):
-    add, before = "add limit --chain arbitrum --daily 5", author.read()
-    code, shown = run_at_terminal(["renclave", "rules", *add.split()], author.trial.environment(""),
-                                  author.trial.folder, [("Type yes to confirm: ", "no")])
-    assert (code, author.read()) == (1, before), shown
-    assert "WARNING" in author.says(add)
+def test_a_limit_keeps_the_allowlist_unless_anyone_is_asked_for(author):
+    author.says("add limit --chain base --daily 5")
+    assert "--anyone" in author.refuses("add limit --chain arbitrum --daily 5")
+    author.says("add limit --chain arbitrum --daily 5 --anyone")
+    assert author.lists("to") == [["Northwind"], ["Northwind"], None, None, None]
+
+
+def test_a_ceiling_is_added_to_a_limit_and_lowered_only_by_its_name(author):
+    author.says(f"remove rule 'anything else'; renclave rules add limit {ON_BASE} --ceiling 900")
+    ceiling = "payouts pays USDC on Base, ceiling"
+    assert [budgets[0] for budgets in author.lists("budgets")] == ["daily USDC", ceiling]
+    assert ceiling in author.refuses("budget 500 USDC --name ceiling")
+    assert "from 900 USDC per 24h to 500 USDC" in author.says(f"budget 500 USDC --name '{ceiling}'")
+    assert "sets a new limit" in author.says("budget 300 USDC --window 7d --name weekly --new")
 
 
 def test_the_hint_of_a_refused_ceiling_removes_the_rules_in_its_way(author):
@@ -168,7 +176,7 @@ def test_the_coin_of_an_unknown_chain_is_asked_for(author):
     for options in "--chain-id 100", "--chain 100 --daily 5":
         author.starts(f"{options} --coin xDAI")
         assert "ETH" not in author.file.read_text()
-    author.says("add limit --chain 100 --daily 1 --name more")
+    author.says("add limit --chain 100 --daily 1 --name more --additional")
     author.file.unlink()
     command = ["renclave", "rules", "new", "--chain-id", "100", "--daily", "5"]
     code, shown = run_at_terminal(command, author.trial.environment(""), author.trial.folder,
@@ -179,15 +187,15 @@ def test_the_coin_of_an_unknown_chain_is_asked_for(author):
 def test_a_new_limit_keeps_the_approvers_and_its_rules_have_true_names(author):
     author.says("add approver fay fay.json --passkeys 1")
     for caller in "payouts", "agent":
-        author.says(f"add limit --caller {caller} --chain arbitrum --token USDC --daily 5")
+        author.says(f"add limit --caller {caller} --chain arbitrum --token USDC --daily 5 --anyone")
     assert author.lists("name")[2:] == ["payouts pays USDC on Arbitrum One", "anything else on Arbitrum One",
                                         "agent pays USDC on Arbitrum One", "anything else on Arbitrum One (2)"]
     assert author.lists("approvers") == [None, [*MEMBERS, "fay"]] * 3 and author.lists("passkeys") == [None, 1] * 3
 
 
 def test_an_approver_joins_rules_that_differ_and_a_limit_says_who_is_left_out(author):
-    author.says("add limit --chain solana --daily 5; renclave rules add approver dora --rule 'anything else'")
-    assert '"dora" is an approver in only some rules' in author.says("add limit --chain tron --daily 5")
+    author.says("add limit --chain solana --daily 5 --anyone; renclave rules add approver dora --rule 'anything else'")
+    assert '"dora" is an approver in only some rules' in author.says("add limit --chain tron --daily 5 --anyone")
     author.says("add approver fay fay.json --passkeys 1")
     assert author.lists("approvers")[1::2] == [[*MEMBERS, "dora", "fay"], [*MEMBERS, "fay"], [*MEMBERS, "fay"]]
 

@@ -52,7 +52,12 @@ struct EditOrderTests {
         // A change for single rules can really pass requests on to others.
         guard choice == .fitting, kind != .removeBudget else { return }
         let marked = after.changes(from: before, quote: ForeignText.quoted).filter(\.permitsMore).map(\.text)
-        let asked = kind.onlyTightens ? [] : ["is new", "changes"]
+        // A new limit continues a removed one's budget, also on another chain.
+        let used = Set(before.rules.flatMap(\.budgets).map(\.name))
+        let continued = before.budgets.filter { !used.contains($0.name) }.map {
+            "\"\($0.name)\" now covers DIFFERENT ASSETS"
+        }
+        let asked = kind.onlyTightens ? [] : ["is new", "changes"] + continued
         #expect(marked.filter { text in !asked.contains(where: text.hasSuffix) } == [], story)
     }
 

@@ -53,6 +53,9 @@ final class EditedRules {
         return (draft.before, after)
     }
 
+    /// As the file has them now.
+    var rules: SigningRules { get throws { try edit { _ in }.before } }
+
     /// Replaces the rules, as with an editor. They are for `payouts` and the derived wallets of the type `hot`.
     func write(_ rules: [String]) throws {
         let text = String(decoding: try edit { _ in }.before.bytes, as: UTF8.self)
@@ -63,6 +66,11 @@ final class EditedRules {
 
     static func entry(ofCaller name: String) -> JSONValue {
         .fields(["name": .string(name), "public_key": .hex(Array(key(of: name).prefix(65)))])
+    }
+
+    /// The caller with a key that no one else has in the rules.
+    static func joined(_ name: String) -> JoinedCaller {
+        JoinedCaller(name: name, point: Array(key(of: name).suffix(65)))
     }
 
     static func credential(of name: String) -> RulesDraft.Credential {

@@ -23,6 +23,7 @@ struct LimitTests {
         var terms = try RandomEdit.terms(chain: 8453)
         terms.token = token
         terms.ceiling = ceiling
+        terms.paysAnyone = true
         terms.wallet = wallet.map {
             Names.KnownWallet($0, .derived(WalletOrigin(type: "own", data: $0, strength: 256)))
         }
@@ -33,17 +34,15 @@ struct LimitTests {
     private func add(
         _ terms: DailyRules.Terms, to file: EditedRules, for caller: String = "payouts"
     ) throws
-        -> (rules: SigningRules, warnings: Int)
+        -> SigningRules
     {
-        var (terms, warnings) = (terms, 0)
-        let rules = try file.edit { draft in
+        var terms = terms
+        return try file.edit { draft in
             let name = "limit \(draft.before.version)"
             let entry = caller == "payouts" ? nil : EditedRules.entry(ofCaller: caller)
             try draft.chooseWallet(of: caller, for: &terms)
             try draft.addLimit(DailyRules(terms, label: name), named: name, caller: caller, entry: entry)
-            warnings = draft.remarks.count { $0.lowercased().hasPrefix("warning") }
         }.after
-        return (rules, warnings)
     }
 
     @Test("a change that lets approvers bypass a ceiling gets a warning")
@@ -78,7 +77,7 @@ struct LimitTests {
         try file.edit {
             try $0.addReceiver("Ann", address: Self.ann, memo: nil, on: nil, to: .fitting, closesOpenRules: true)
         }
-        let rules = try file.edit { try $0.setBudget("5", "USDC", window: nil, name: nil, for: .fitting) }.after
+        let rules = try file.edit { try $0.setBudget(BudgetTerms("5", "USDC"), for: .fitting) }.after
         #expect(rules.rules.map(\.receivers.payees?.count) == [1, 1])
         #expect(rules.rules.map { "\($0.budgets[0].limit)" } == ["5", "1000"])
     }
@@ -95,7 +94,7 @@ struct LimitTests {
         let failure = #expect(throws: CommandFailure.self) { try add(terms(), to: file, for: caller) }
         #expect(failure?.details.first?.text.hasSuffix("renclave rules remove rule 0") == true)
         try file.edit { try $0.removeRules(["0"]) }
-        #expect(try add(terms(), to: file, for: caller).rules.ceilings.count == 1)
+        #expect(try add(terms(), to: file, for: caller).ceilings.count == 1)
     }
 
     @Test("other assets, callers and wallets get their own ceilings, but the same ones get no second")
@@ -104,9 +103,9 @@ struct LimitTests {
         #expect(throws: CommandFailure.self) { try add(terms(), to: file) }
         try add(terms(nil), to: file)
         try add(terms(), to: file, for: "agent")
-        #expect(try add(terms(wallet: "cold"), to: file).rules.ceilings.count == 4)
+        #expect(try add(terms(wallet: "cold"), to: file).ceilings.count == 4)
         let before = try file.edit { _ in }.before
-        let after = try add(terms(ceiling: nil), to: file, for: "refunds").rules
+        let after = try add(terms(ceiling: nil), to: file, for: "refunds")
         #expect(after.rules.count == before.rules.count + 1 && after.warnings(ofCeilingsLostSince: before).isEmpty)
     }
 
@@ -119,27 +118,14 @@ struct LimitTests {
         #expect(failure?.sentence.hasPrefix("--contract ") == true)
     }
 
-    @Test("a removed rule takes only its own budgets with it")
-    func removedRule() throws {
-        let rules = try EditedRules(terms()).edit { try $0.removeRules(["approved payments"]) }.after
-        #expect(rules.budgets.map(\.name) == ["daily USDC", "daily ETH"])
-    }
-
     @Test("a limit is for the caller's only wallet, for the type hot if it has none, and is refused if it has several")
     func usualWallet() throws {
         let file = try EditedRules(terms(wallet: "hot"))
-        #expect(try add(terms(nil), to: file).rules.rules.allSatisfy { $0.wallets.origins.map(\.data) == ["hot"] })
-        #expect(try add(terms(), to: file, for: "agent").rules.rules.last?.wallets.seedTypes == [Array("hot".utf8)])
+        #expect(try add(terms(nil), to: file).rules.allSatisfy { $0.wallets.origins.map(\.data) == ["hot"] })
+        #expect(try add(terms(), to: file, for: "agent").rules.last?.wallets.seedTypes == [Array("hot".utf8)])
         try add(terms(wallet: "cold"), to: file)
         let failure = #expect(throws: CommandFailure.self) { try add(RandomEdit.terms(), to: file) }
         #expect(failure?.details.first?.text.contains("--wallet hot or --wallet cold") == true)
-    }
-
-    @Test("a limit that pays anyone gets a warning if other rules have an allowlist", arguments: [true, false])
-    func paysAnyone(hasAllowlist: Bool) throws {
-        var first = try terms()
-        first.receivers = hasAllowlist ? [Self.ann] : []
-        #expect(try add(RandomEdit.terms(), to: EditedRules(first)).warnings == (hasAllowlist ? 1 : 0))
     }
 
     @Test("the exposure has every rule for an asset, and the seed types that each pays")

@@ -21,9 +21,16 @@ enum EditKind: CaseIterable {
     }
 }
 
+extension BudgetTerms {
+    init(_ amount: String, _ symbol: String, named name: String) {
+        self.init(amount, symbol)
+        self.name = name
+    }
+}
+
 /// Draws the options of commands from a few values, so that the commands meet the same rules again.
 struct RandomEdit {
-    private static let callers = ["payouts", "agent", "refunds"]
+    static let callers = ["payouts", "agent", "refunds"]
     private static let wallets = [("fees", "hot"), ("vault", "cold")].map { name, type in
         Names.KnownWallet(name, .derived(WalletOrigin(type: type, data: name, strength: 256)))
     }
@@ -68,7 +75,10 @@ struct RandomEdit {
         switch kind {
         case .addLimit:
             let name = "limit \(rules.version)"
-            try draft.addLimit(DailyRules(terms(), label: name), named: name, caller: caller, entry: entry)
+            var terms = try terms()
+            terms.paysAnyone = terms.receivers.isEmpty
+            terms.isAdditional = true
+            try draft.addLimit(DailyRules(terms, label: name), named: name, caller: caller, entry: entry)
         case .addCaller: try draft.addCaller(caller, entry: entry, to: choice)
         case .addWallet: try draft.addWallet(any(Self.wallets), to: choice)
         case .addReceiver:
@@ -81,12 +91,14 @@ struct RandomEdit {
             let credential = rules.approvers.contains { $0.name == name } ? .known : EditedRules.credential(of: name)
             try draft.addApprover(name, credential, passkeys: any([nil, nil, 1]), to: choice)
         case .addBudget:
-            try draft.setBudget(
-                "500", any(["ETH", "USDC", "SOL"]), window: "7d", name: "weekly \(rules.version)", for: choice)
+            var terms = BudgetTerms("500", any(["ETH", "USDC", "SOL"]), named: "weekly \(rules.version)")
+            terms.window = "7d"
+            terms.isNew = true
+            try draft.setBudget(terms, for: choice)
         case .lowerBudget:
             guard !rules.budgets.isEmpty else { return }
             let budget = any(rules.budgets)
-            try draft.setBudget("0.001", budget.identity.symbol, window: nil, name: budget.name, for: .fitting)
+            try draft.setBudget(BudgetTerms("0.001", budget.identity.symbol, named: budget.name), for: .fitting)
         case .removeCaller: try draft.removeCaller(caller, removal)
         case .removeWallet: try draft.removeWallet(any(Self.wallets).name, removal)
         case .removeReceiver: try draft.removeReceiver(any(["Ann", "Ben"]), on: nil, removal)

@@ -25,7 +25,10 @@ struct DailyLimitOptions: ParsableArguments {
         completion: .file())
     var wallets: [String] = []
 
-    @Option(help: ArgumentHelp("An allowed recipient. Can be repeated. (default: anyone)", valueName: "name=address"))
+    @Option(
+        help: ArgumentHelp(
+            "An allowed recipient. Can be repeated. (default: the rules' allowlist, or anyone if there is none)",
+            valueName: "name=address"))
     var to: [String] = []
 
     @Option(
@@ -113,7 +116,7 @@ struct DailyAssetOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The number of decimals that the token uses.", valueName: "number"))
     var decimals: Int?
 
-    @Option(help: ArgumentHelp("With --token: the fee limit for any 24 hours, in coins.", valueName: "amount"))
+    @Option(help: ArgumentHelp("For tokens and sweeps: the fee limit for any 24 hours, in coins.", valueName: "amount"))
     var dailyFees: String?
 
     @OptionGroup var comparison: ComparisonOptions

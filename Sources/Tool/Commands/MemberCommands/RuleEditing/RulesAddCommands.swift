@@ -159,6 +159,9 @@ struct RulesAddLimitCommand: ToolCommand {
         discussion: """
             Accepts the same options as rules new, and --wallet also accepts a wallet name. With --approvals or \
             --approver, even payments within the budget require approvals.
+
+            Without --to, the limit gets the allowlist that your rules have on its chain. To add a ceiling to an \
+            existing limit, repeat that limit with --ceiling.
             """,
         examples: [
             "renclave rules add limit --chain base --token USDC --daily 100 --ceiling 900",
@@ -180,6 +183,12 @@ struct RulesAddLimitCommand: ToolCommand {
             "A person who can approve. Can be repeated. (default: same as in the other rules)", valueName: "name"))
     var approver: [String] = []
 
+    @Flag(help: "Let the limit pay anyone, even if other rules have an allowlist.")
+    var anyone = false
+
+    @Flag(help: "Add the limit even if it adds to a limit or ceiling for the same asset.")
+    var additional = false
+
     @OptionGroup var limit: DailyLimitOptions
     @OptionGroup var edit: RulesEditOptions
 
@@ -191,6 +200,7 @@ struct RulesAddLimitCommand: ToolCommand {
         guard approvals ?? 1 > 0 else {
             throw ValidationError("--approvals must be at least 1. To require no approvals, leave it out.")
         }
+        guard !anyone || limit.to.isEmpty else { throw ValidationError("--anyone and --to can't be used together.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -198,6 +208,8 @@ struct RulesAddLimitCommand: ToolCommand {
         guard var terms = try await limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Specify the limit with --daily AMOUNT, and the chain with --chain.")
         }
+        terms.paysAnyone = anyone
+        terms.isAdditional = additional
         try draft.chooseWallet(of: limit.caller, for: &terms)
         let subject = try DailyRules(terms).subject
         let name = name ?? (required == nil ? "\(limit.caller) pays \(subject)" : "approved \(subject)")
@@ -208,10 +220,6 @@ struct RulesAddLimitCommand: ToolCommand {
         let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
         let daily = try DailyRules(terms, label: name)
         try draft.addLimit(daily, named: name, caller: limit.caller, entry: key?.entry, approvals: required)
-        if session.input.isTerminal, required == nil, let warning = draft.warning(ofPayingAnyone: daily) {
-            session.output.remark(warning)
-            try Confirmation.ask("Let it pay anyone?", isGiven: false, in: session)
-        }
         return try await edit.finish(draft, with: key, in: session)
     }
 }

@@ -15,7 +15,7 @@ struct RulesAddDepositsCommand: ToolCommand {
         discussion: """
             Each customer has a derived wallet, and all of these wallets share one seed type. The new rules only allow \
             moving an asset from those wallets to the wallet in --to, and sending them the coins they need for fees. \
-            --daily limits the amount swept, and --daily-fees covers both top-ups and fees.
+            --daily limits the amount swept, and --daily-fees limits the fees, including any top-ups.
             """,
         examples: ["renclave rules add deposits --chain base --token USDC --to hot --daily 100000"])
 
@@ -44,12 +44,11 @@ struct RulesAddDepositsCommand: ToolCommand {
             throw CommandFailure.misuse(
                 "Specify the daily sweep limit with --daily AMOUNT, and the chain with --chain.")
         }
-        let name = try name ?? "sweep \(DailyRules(terms).subject)"
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
         let key = isKnown ? nil : try await limit.sources(in: session).caller(limit.caller)
         try draft.addDeposits(
             DepositTerms(seedType: type.first ?? "deposit", destination: to, gasWallet: gasFrom ?? to),
-            within: DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
+            within: terms, named: name, caller: limit.caller, entry: key?.entry)
         return try await edit.finish(draft, with: key, in: session)
     }
 }

@@ -85,20 +85,35 @@ struct RulesBudgetCommand: ToolCommand {
     var symbol: String
 
     @Option(
-        help: ArgumentHelp("The period, such as 7d. (default: unchanged, or 24h for a new budget)", valueName: "time"))
+        help: ArgumentHelp("The budget's period, such as 7d. (default: any, or 24h for a new one)", valueName: "time"))
     var window: String?
 
-    @Option(help: "The budget to change, if the asset has several, or the name of a new budget.")
+    @Option(help: "The budget to change, if the asset has several.")
     var name: String?
+
+    @Flag(help: "Add another budget, with the name in --name.")
+    var new = false
+
+    @Flag(help: "Set a budget that counts only fees, in a rule that pays a chain's coin. A new one requires --rule.")
+    var onlyFees = false
 
     @Option(help: ArgumentHelp("Apply the budget to this rule. Can be repeated.", valueName: "name"))
     var rule: [String] = []
 
     @OptionGroup var edit: RulesEditOptions
 
+    func validate() throws {
+        guard name != nil || !new else { throw ValidationError("--new requires --name.") }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
+        var terms = BudgetTerms(amount, symbol)
+        terms.window = window
+        terms.name = name
+        terms.isNew = new
+        terms.countsOnlyFees = onlyFees
         var draft = try await edit.draft(in: session)
-        try draft.setBudget(amount, symbol, window: window, name: name, for: rule.isEmpty ? .fitting : .named(rule))
+        try draft.setBudget(terms, for: rule.isEmpty ? .fitting : .named(rule))
         return try await edit.finish(draft, in: session)
     }
 }
