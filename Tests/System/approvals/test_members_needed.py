@@ -61,7 +61,10 @@ def test_a_locked_instance_calls_no_member_while_a_peer_has_the_key(trial, stack
 def test_each_step_after_a_crash_is_told_once(trial, stack):
     fleet = BudgetFleet(trial, stack, 1)
     instance, = fleet.instances
-    crash(instance)
+    instance.settings["AUDIT_FILE"] = str(trial.folder / "new.jsonl")  # or the unlock would take the rules from the log
+    instance.kill("enclave", "gateway")
+    instance.start("enclave", "gateway")
+    instance.wait(lambda: "state" in information(instance))
     needs(fleet, "locked", "wrong_state", "renclave unlock")
     for name in "alice", "bob":
         trial.run(instance.url, f"{NEW_MACHINE} renclave unlock trial.quorum --as {name}")

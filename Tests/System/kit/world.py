@@ -343,7 +343,7 @@ class World(CompanyWithHomes):
         shown = self.tool(people[0], machine, "status")
         if "renclave unlock" in shown:
             shown = self.unlock(machine, *people)
-        if re.search("approve a higher version|renclave rules new", shown):
+        if re.search("approve a higher version|renclave rules (new|get --force)", shown):
             self.change_rules(machine, *people)
 
     def _follow_tool(self, machine, shown, people):

@@ -19,7 +19,8 @@ def test_a_member_who_has_read_the_new_file_gives_no_old_share_without_rollback(
     shutil.copy(alice.file, alice.home / "old.quorum")
     company.replace(carol, "dave", alice, bob)
     restart(first)
-    carol.run(first, "unlock", FILE)
+    assert "The audit log shows" in carol.run(first, "unlock", FILE, code=1).stderr
+    carol.run(first, "unlock", FILE, "--no-restore-rules")
     for file in FILE, "old.quorum":
         assert "--rollback" in alice.run(first, "unlock", file, code=1).stderr
     assert not has_key(first)

@@ -2,8 +2,11 @@
 # Copyright (c) the renclave authors
 """After a restart, unlock loads the rules that its members stand behind, or says why it cannot."""
 
+import shutil
+
 import pytest
 from calls import information
+from json_servers import HostileGateway
 from people import FILE, restart
 
 
@@ -50,11 +53,35 @@ def test_rules_that_every_member_forgot_do_not_come_back_from_the_gateway(compan
 
 
 def test_the_last_member_is_told_if_the_rules_of_another_lack_approvals(company):
-    alice, bob, carol, first = *company.people, company.first
+    alice, bob, carol = company.people
     company.load_rules(alice, bob)
+    without_log = company.start("second")
+    assert "The rules weren't loaded. Version 1" in company.unlock(without_log, alice, carol).stderr
+    assert "Version 1 of the rules is active" in bob.run(without_log, "unlock", FILE).stderr
+
+
+def test_members_who_have_missed_a_change_get_it_from_the_audit_log(company, stack, subtests):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(bob, carol)
+    backup = shutil.copytree(bob.home, company.folder / "backup")
+    company.load_rules(alice, bob)
+    shutil.rmtree(bob.home)
+    backup.rename(bob.home)
     restart(first)
-    assert "The rules weren't loaded. Version 1" in company.unlock(first, alice, carol).stderr
-    assert "Version 1 of the rules is active" in bob.run(first, "unlock", FILE).stderr
+
+    with subtests.test("a failed lookup isn't an empty log"), HostileGateway(first).running() as hostile:
+        hostile.refusals = {"/audit/files": (503, "busy")}
+        assert "Couldn't read the audit log" in carol.run(hostile, "unlock", FILE, code=1).stderr
+
+    with subtests.test("shares that were sealed without the log don't let the old file load"):
+        with HostileGateway(first).running() as hostile:
+            hostile.refusals = {"/audit/files": (503, "busy"), "/rules": (503, "busy")}
+            for person in carol, bob:
+                person.run(hostile, "unlock", FILE, "--restore-rules")
+        assert "with version 2" in carol.run(first, "rules", "load", "rules.json", "--quorum", FILE, code=1).stderr
+        restart(first)
+
+    assert "Version 2 of the rules is active" in company.unlock(first, carol, bob).stderr
 
 
 def test_unlock_says_so_if_no_member_knows_any_rules(company):

@@ -105,9 +105,9 @@ def test_after_a_dead_tpm_shares_bring_the_key_to_a_new_machine_about_which_an_a
     assert "words don't match" in carol.run(new, "unlock", FILE, "--words", "wrong", code=1).stderr
     seal = "share", "seal", "--manifest", FILE, "--key", carol.key, "--alias", "carol"
     assert "You haven't approved" in carol.run(new, *seal, code=1).stderr
-    assert "1 of 2" in bob.run(new, "unlock", FILE, "--restore-rules").stdout
+    assert "1 of 2" in bob.run(new, "unlock", FILE).stdout
     for answer in "no", "yes":
-        answers = [("to confirm: ", answer), *([("Type yes or no: ", "yes")] if answer == "yes" else [])]
+        answers = [("to confirm: ", answer)]
         _, shown = run_at_terminal([find_executables() / "renclave", "unlock", FILE, "--url", new.url],
                                    ENVIRONMENT | {"HOME": str(carol.home)}, carol.home, answers)
         assert '"i0", NEW TO YOU' in shown and has_key(new) == (answer == "yes")

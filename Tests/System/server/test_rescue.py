@@ -117,7 +117,7 @@ def test_coins_and_tokens_reach_the_cold_address_and_the_old_rules_never_resume(
 def test_a_peer_that_learns_of_the_resumption_without_the_new_rules_signs_nothing(people, team, stack):
     spare = team.add_machine(stack)
     for member in "alice", "bob":
-        team.run(member, "unlock", team.file("bob"), "--url", spare.url, code=None)
+        team.run(member, "unlock", team.file("bob"), "--url", spare.url, "--restore-rules", code=None)
 
     def refusal_after_news():
         Wallet(spare).call("/freeze", runs=team.call("root", "/budgets")[1]["runs"])

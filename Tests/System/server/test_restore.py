@@ -64,7 +64,7 @@ def safe(team, node, stack):
     team.approve(team.propose("alice", "update"), "bob")
     team.instance.reboot(is_planned=True)
     for name in SURVIVORS:
-        assert "restore" not in team.run(name, "unlock")
+        assert "brings back" not in team.run(name, "unlock")
     team.add_machine(stack)
     team.run("bob", "freeze", "--yes", code=1)  # the spare machine is silent
     words = join_again(team)
@@ -136,7 +136,7 @@ def test_with_the_logs_directory_old_backups_restore_the_latest_rules(safe, node
 
     team.instance.forget()
     team.instance.reboot()
-    assert "version 2, loaded" in team.run("alice", "unlock", code=1)
+    assert "1 of 2" in team.run("alice", "unlock"), "her records have been compared, and the log shows no more"
 
 
 def test_with_a_copy_of_the_log_nothing_is_signed_until_members_approve_new_rules(safe, node, stack):
@@ -153,7 +153,7 @@ def test_with_a_copy_of_the_log_nothing_is_signed_until_members_approve_new_rule
         team.run(name, "budget", "grant", "--yes", "--machines-gone", "--spent", log)
     only_the_new_caller_pays(team, safe, node, "--archive", safe / "log")
     assert "on a branch that was given up" in team.run("alice", "audit", "verify", log)
-    assert "restore" not in team.run("bob", "unlock")
+    assert "brings back" not in team.run("bob", "unlock")
 
 
 def test_a_log_without_its_companions_still_keeps_the_old_rules_out(safe, stack):

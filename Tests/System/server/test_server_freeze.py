@@ -141,6 +141,9 @@ RECORDS = {"server": "i0.server/state/state", "gateway": "i0.jsonl.freeze*", "me
 def test_each_stored_record_keeps_an_open_freeze_and_an_ended_one_stays_ended(folder, stack, sample, kept, is_frozen):
     with tarfile.open(ROOT / f"Tests/Vectors/files/{sample}.tar.gz") as archive:
         archive.extractall(folder)
+    if kept == ["member"]:  # a member who lacks a freeze that the audit log shows would refuse the rules
+        for file in folder.glob("alice/.local/state/*/*/freezes.json"):
+            shutil.copy(file, folder / "bob" / file.relative_to(folder / "alice"))
     company = Upgraded(folder, stack, [pattern for record, pattern in RECORDS.items() if record not in kept])
     wallet = company.wallet(company.first)
     if is_frozen:

@@ -134,11 +134,11 @@ def test_a_freeze_that_reached_no_enclave_goes_with_its_members_share(single, st
     single.recover((single.first, single.alice), (single.first, single.bob))
 
 
-def test_after_a_restart_the_hints_replace_rules_whose_second_approver_is_away(single):
+def test_after_a_restart_the_log_has_the_rules_whose_second_approver_is_away(single):
     single.freeze(single.first, single.carol)
     single.change_rules(single.first, single.bob, single.carol)
     restart(single)
-    assert "The rules weren't loaded" in single.unlock(single.first, single.bob, single.alice)
+    assert "Version 2 of the rules is" in single.unlock(single.first, single.bob, single.alice)
     single.recover((single.first, single.alice), (single.first, single.bob))
     assert signs(single)
 

@@ -161,7 +161,9 @@ def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, sta
     world.load_without_grant(world.first, world.carol)
     world.pay(world.first, 4 * ETHER)
     crash(world)
-    assert '4 ETH from "daily"' in world.unlock(world.first, world.alice, world.carol)
+    assert '4 ETH from "daily"' in world.unlock(world.first, world.alice), "she takes the new window from the log"
+    world.unlock(world.first, world.carol)
+    assert left(world.first)[0] == "6 ETH"
 
 
 def test_a_payment_counts_whose_first_entry_was_lost_to_a_full_disk(fleet):

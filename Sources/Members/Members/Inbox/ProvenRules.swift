@@ -21,6 +21,8 @@ package struct ProvenRules: Sendable {
     /// The gateway that was asked.
     package let address: GatewayAddress
     private let runs: [RunStatus]
+    /// Later rules than this member's, which only the audit log shows.
+    private var loggedVersion: UInt64?
 
     package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) async throws
     {
@@ -29,6 +31,19 @@ package struct ProvenRules: Sendable {
         runs = try await exchange.synchronize().map(\.status)
         freezes = runs.freezes
         current = try await Self.active(in: runs, at: address, under: manifest, in: session)
+    }
+
+    /// For a member who is about to propose or approve rules. If no enclave proves any, the audit log is asked, so that
+    /// the change doesn't start from rules that have been replaced.
+    ///
+    /// - Parameter manifests: the member's, the oldest first.
+    package init(
+        toChangeAt address: GatewayAddress, under manifests: [CheckedManifest], _ accepted: any AttestationChoices,
+        in session: any ToolSession
+    ) async throws {
+        let restore = try Restore(under: manifests, at: address, accepted, in: session)
+        try await self.init(at: address, under: restore.present, in: session)
+        if runs.allSatisfy({ $0.rulesValidUntil == nil }) { loggedVersion = try await restore.catchUp() }
     }
 
     /// The text comes from this member's record, or from the gateway. Today's members must have approved it, or an
@@ -60,8 +75,8 @@ package struct ProvenRules: Sendable {
         return held.rules
     }
 
-    /// No run takes new rules below this version.
-    package var lowestVersion: UInt64 { runs.map(\.nextVersion).max() ?? 1 }
+    /// No run takes new rules below this version, or the audit log shows that they would be outdated.
+    package var lowestVersion: UInt64 { max(runs.map(\.nextVersion).max() ?? 1, loggedVersion.map { $0 + 1 } ?? 0) }
 
     /// What the approval of a proposal covers: the rules against which its changes are shown. Without their text, the
     /// whole proposal is shown.

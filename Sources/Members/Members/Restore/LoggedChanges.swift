@@ -109,10 +109,10 @@ struct LoggedChangesReader {
         entries[entry.receipt.hash + entry.receipt.signature] = entry
     }
 
-    func changes(verifiedBy attestation: RunAttestation, since genesis: CheckedManifest) async -> LoggedChanges {
+    func changes(verifiedBy attestation: RunAttestation?, since genesis: CheckedManifest) async -> LoggedChanges {
         var runs: [[UInt8]: RunAttestation.Run] = [:]
         for entry in entries.values where entry.event.kind == .start && runs[entry.receipt.run] == nil {
-            if let run = await attestation.run(in: entry) { runs[run.liveKey.run] = run }
+            if let run = await attestation?.run(in: entry) { runs[run.liveKey.run] = run }
         }
         var changes = LoggedChanges()
         for entry in entries.values.sorted(by: { $0.event.time < $1.event.time }) {

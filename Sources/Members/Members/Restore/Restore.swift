@@ -4,85 +4,180 @@
 import Contract
 package import GatewayAccess
 import Protocol
-import Quorum
+package import Quorum
 import Rules
 package import Session
 import VerifiedLog
 
-/// An unlock after which only members' backups say what the rules are.
+/// Compares what a member would bring to an enclave without rules with the audit log. Nothing tells a restart from a
+/// restore of old backups, so every way to give such an enclave its rules passes here.
 package struct Restore: Sendable {
-    private let file: QuorumFile
+    /// The members whose approvals count.
+    package let present: CheckedManifest
+    private let manifests: [CheckedManifest]
+    private let file: QuorumFile?
     private let address: GatewayAddress?
+    private let giver: GatewayAddress?
+    private let accepted: any AttestationChoices
     private let memory: RulesMemory
     private let session: any ToolSession
 
-    /// Whether an enclave has rules already. A verdict then comes too late to keep them out.
-    package private(set) var isTooLate = false
-
-    /// nil for an ordinary unlock: an enclave proves which rules are active, or nothing suggests a loss.
-    ///
     /// - Parameters:
+    ///   - manifests: the member's, the oldest first.
+    ///   - file: nil for a bare manifest. Changes of members and machines aren't compared then.
     ///   - address: nil if the member doesn't reach the gateway.
-    ///   - isClaimed: whether the member says that this is a restore.
-    package init?(
-        of file: QuorumFile, at address: GatewayAddress?, isClaimed: Bool, in session: any ToolSession
-    ) async throws(CommandFailure) {
-        let present = file.head.checked
+    ///   - giver: the gateway of an enclave that forwards the key, and with it any rules.
+    package init(
+        under manifests: [CheckedManifest], file: QuorumFile? = nil, at address: GatewayAddress?,
+        from giver: GatewayAddress? = nil, _ accepted: any AttestationChoices, in session: any ToolSession
+    ) throws(CommandFailure) {
+        guard let present = manifests.last else { throw .noQuorumFile }
+        self.present = present
+        self.manifests = manifests
         self.file = file
         self.address = address
+        self.giver = giver
+        self.accepted = accepted
         self.session = session
         memory = RulesMemory(quorumKey: present.quorumKey.fingerprint, in: session)
-        let (isFromBackup, isUnfinished) = try (memory.isFromBackup, memory.awaitsNewRules)
-        let isKnown = isClaimed || isFromBackup || isUnfinished
-        guard isKnown || address != nil && file.hasReplacedAllMachines else { return nil }
-        guard let address else { return }
-        let proof = await FleetProof(at: address, under: present, in: session)
-        isTooLate = proof.runs.contains { $0.status.lastActive.version > 0 }
-        // A stored state doesn't vouch for a backup, because its server may have been off for as long.
-        guard isTooLate ? isClaimed : isKnown || !proof.stored.contains(where: \.hasHadRules) else { return nil }
     }
 
-    /// Compares the member's records with the gateway's audit log, and with these copies of one.
-    package func verdict(withLogs files: [String], _ accepted: any AttestationChoices) async throws -> RestoreVerdict {
-        let (present, companions) = (file.head.checked, LogCompanions(ofFiles: files))
-        var (reader, kept) = (LoggedChangesReader(), [ApprovedRules]())
-        func keep(_ approved: ApprovedRules) {
-            guard approved.rules.quorumKey == present.quorumKey.fingerprint, approved.isComplete(under: present) else {
-                return
+    private var gateways: [GatewayAddress] { [address, giver].compactMap(\.self) }
+
+    /// Whether the enclave has rules already.
+    package func hasRules() async -> Bool { await holdsRules(at: address) }
+
+    /// Whether the key comes with rules, which the member's share can't keep out.
+    package func giverHasRules() async -> Bool { await holdsRules(at: giver) }
+
+    private func holdsRules(at address: GatewayAddress?) async -> Bool {
+        guard let address else { return false }
+        let standing = try? await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        guard standing?.rulesVersion != nil else { return false }
+        let proof = await FleetProof(at: address, under: present, in: session)
+        return proof.runs.contains { $0.status.rulesValidUntil != nil }
+    }
+
+    // MARK: Before a key is loaded
+
+    /// Compares the member's records with the gateways' audit logs, and with these copies of one.
+    package func verdict(withLogs files: [String]) async throws -> RestoreVerdict {
+        var (fleet, freezes) = (RestoreVerdict.Fleet(), FreezeLog())
+        fleet.keepsLog = address != nil && present.level.isServer
+        for gateway in gateways {
+            let proof = await FleetProof(at: gateway, under: present, in: session)
+            fleet.add(proof)
+            freezes.merge(proof.freezes)
+        }
+        var logs = try await read(files)
+        if let address {
+            do throws(CommandFailure) {
+                try await FreezeExchange(at: address, under: present, in: session).learn()
+            } catch {
+                logs.failure = logs.failure ?? error
             }
-            kept.append(approved.checked(under: present))
+        }
+        freezes.merge(try FreezeMemory(quorumKey: present.quorumKey.fingerprint, in: session).read().log)
+        var backup = RestoreVerdict.Backup(file: file, rules: try memory.newest(), freezes: freezes)
+        backup.isRestored = try memory.isFromBackup
+        backup.lowestVersion = try memory.lowestAfterRestore
+        backup.hasSeenRules = try memory.highestInForce > 0
+        return RestoreVerdict(backup, logs: logs, fleet: fleet)
+    }
+
+    // MARK: Before rules are loaded
+
+    /// Refuses rules that the audit log shows to have been replaced, unless the enclave can tell that itself.
+    package func requireLatest(_ approved: ApprovedRules) async throws {
+        guard let address else { return }
+        let standing = try await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        let isAdmitted = approved.rules.version >= UInt64(clamping: standing.lowestRulesVersion ?? 0)
+        guard standing.key != nil, isAdmitted, await !hasRules(),
+            let later = try await verdict(on: approved).laterVersion
+        else { return }
+        throw CommandFailure.failed(
+            "The audit log shows that other rules, with version \(later), were loaded after these. Nothing was sent.",
+            hint: "To load the latest rules, run: renclave unlock")
+    }
+
+    /// Gives the member's record the latest rules that the audit log proves.
+    ///
+    /// - Returns: the version of later rules that the log shows, and that the record still lacks.
+    func catchUp() async throws -> UInt64? {
+        let verdict = try await verdict(on: memory.newest())
+        try recordProvenRules(of: verdict)
+        return verdict.provenLaterRules == nil ? verdict.laterVersion : verdict.missingVersion
+    }
+
+    private func verdict(on rules: ApprovedRules?) async throws -> RestoreVerdict {
+        let logs = try await read([])
+        if let failure = logs.failure { throw failure }
+        return RestoreVerdict(.init(file: nil, rules: rules, freezes: FreezeLog()), logs: logs, fleet: .init())
+    }
+
+    // MARK: Reading the logs
+
+    private func read(_ files: [String]) async throws -> RestoreVerdict.Logs {
+        let companions = LogCompanions(ofFiles: files)
+        var (reader, found) = (LoggedChangesReader(), [ApprovedRules]())
+        func keep(_ approved: ApprovedRules) {
+            if approved.rules.quorumKey == present.quorumKey.fingerprint { found.append(approved) }
         }
         companions.forEachRules(keep)
         for path in try files.flatMap(Self.withRotatedFiles) { try await reader.read(file: path) }
         var unread: [String] = []
-        if let address {
-            try await FreezeExchange(at: address, under: present, in: session).learn()
+        var failure: CommandFailure?
+        for gateway in gateways {
             do {
-                try await GatewayClient.withClients(of: [address], in: session) { clients in
-                    unread = try await reader.read(from: clients[0])
+                try await GatewayClient.withClients(of: [gateway], in: session) { clients in
+                    unread += try await reader.read(from: clients[0])
                     try await clients[0].forEachKeptRules(keep)
                 }
-            } catch let failure as CommandFailure {
-                unread.append(failure.sentence)
+            } catch let cause as CommandFailure {
+                failure = .refused(
+                    "Couldn't read the audit log from the gateway. \(cause.sentence)", details: cause.details,
+                    cause: cause.cause)
             }
         }
-        let manifests = await LogManifests(
-            own: file.confirmed.map(\.checked), file: file, beside: companions, at: address, in: session)
-        let log = await reader.changes(
-            verifiedBy: try RunAttestation(under: manifests, accepted, isQuiet: true, in: session),
-            since: file.genesis.manifest)
-        let freezes = try FreezeMemory(quorumKey: present.quorumKey.fingerprint, in: session).read().log
-        let backup = RestoreVerdict.Backup(file: file, rules: try memory.newest(), freezes: freezes)
-        var verdict = RestoreVerdict(backup, log: log, kept: kept, among: manifests)
-        verdict.unread = unread
-        return verdict
+        let known = await LogManifests(own: manifests, file: file, beside: companions, at: address, in: session)
+        // Without trust in a release, no entry is verified. Such entries can only make a verdict stricter.
+        let attestation = try? RunAttestation(under: known, accepted, isQuiet: true, in: session)
+        let changes = await reader.changes(verifiedBy: attestation, since: manifests.first ?? present)
+        var logs = RestoreVerdict.Logs(changes: changes, manifests: known)
+        logs.isOfThisQuorum = changes.period != nil || !found.isEmpty
+        logs.kept = found.compactMap { approved in
+            guard approved.isComplete(under: present) || changes.firstLoad(of: approved.rules) != nil else {
+                return nil
+            }
+            let valid = approved.checked(under: present)
+            // After a change of members none may be valid, and a record needs one.
+            return valid.approvals.isEmpty ? approved : valid
+        }
+        logs.unread = unread
+        logs.failure = failure
+        return logs
     }
 
     /// A new file repeats neither the rules nor an open freeze.
     private static func withRotatedFiles(_ path: String) throws -> [String] {
+        if MemberFiles.isDirectory(path) { return try StoredLog.files(in: path) }
         let name = String(path.split(separator: "/").last ?? "")
         let rotated = try StoredLog.all(in: StagedFile.directory(of: path), prefix: "\(name).")
         return rotated.map(\.path) + [path]
+    }
+
+    // MARK: Recording the result
+
+    /// Records later rules whose load the log proves. That needs no question: `status` would have done the same.
+    package func recordProvenRules(of verdict: RestoreVerdict) throws(CommandFailure) {
+        guard let later = verdict.provenLaterRules else { return }
+        try memory.rememberInForce(later)
+        session.reporter.remark(
+            "Note: The audit log shows version \(later.rules.version) of the rules, which you hadn't seen active.")
     }
 
     /// Records the member's decision. It goes with their share, so the enclave enforces it.
@@ -103,18 +198,10 @@ package struct Restore: Sendable {
     }
 }
 
-extension MachineStatus.Stored {
-    fileprivate var hasHadRules: Bool { rulesVersion > 0 }
-}
-
-extension QuorumFile {
-    /// Whether none of its servers was listed before they last changed.
-    fileprivate var hasReplacedAllMachines: Bool {
-        let present = head.checked.machines
-        guard !present.isEmpty, let before = confirmed.last(where: { $0.checked.machines != present }) else {
-            return false
-        }
-        return !before.checked.machines.contains(where: present.contains)
+extension RestoreVerdict.Fleet {
+    fileprivate mutating func add(_ proof: FleetProof) {
+        activeVersion = max(activeVersion, proof.runs.map(\.status.lastActive.version).max() ?? 0)
+        for stored in proof.stored { storedVersion = max(storedVersion ?? 0, UInt64(clamping: stored.rulesVersion)) }
     }
 }
 

@@ -6,15 +6,44 @@ package import GatewayAccess
 import Quorum
 import QuotedText
 import Rules
+package import Session
 import TextFormats
 
-/// What a restore may bring back, given what the audit log shows beyond a member's backup. It does no I/O.
+/// What an enclave without rules may get, given what the audit log shows beyond a member's records. It does no I/O.
 package struct RestoreVerdict: Sendable {
     /// What the member's records have.
     struct Backup: Sendable {
-        let file: QuorumFile
+        let file: QuorumFile?
         let rules: ApprovedRules?
+        /// Also those that the fleet proves to know.
         let freezes: FreezeLog
+        /// Whether they were filled from a backup, and haven't been compared with anything since.
+        var isRestored = false
+        /// The lowest version that an earlier verdict has left permitted.
+        var lowestVersion: UInt64 = 0
+        var hasSeenRules = false
+    }
+
+    /// What was read.
+    struct Logs: Sendable {
+        let changes: LoggedChanges
+        let manifests: LogManifests
+        /// The rules beside the log that the present members have approved, or whose load it proves.
+        var kept: [ApprovedRules] = []
+        /// False if nothing connects them with this key, as when a gateway has served another quorum before.
+        var isOfThisQuorum = true
+        var unread: [String] = []
+        var failure: CommandFailure?
+    }
+
+    /// What enclaves have signed.
+    struct Fleet: Sendable {
+        /// The newest rules that a run knows to have been active.
+        var activeVersion: UInt64 = 0
+        /// The newest that a server stores; nil if none has a state.
+        var storedVersion: UInt64?
+        /// Whether its log outlives an enclave, as on servers.
+        var keepsLog = false
     }
 
     /// An entry that nothing proves can raise the lowest version only this far, so it can't use up the versions.
@@ -22,46 +51,86 @@ package struct RestoreVerdict: Sendable {
 
     /// The newest rules at hand. Their approvals are checked again when they are loaded.
     package let rules: ApprovedRules?
-    /// Whether they are from beside the log, and later than the backup's.
+    /// Whether they are from beside the log, and later than the member's.
     package let areRulesLater: Bool
     /// When the log first shows them loaded.
     package let rulesLoadedAt: Int64?
     /// The times of the log's first and last entries; nil without a log.
     package let logPeriod: ClosedRange<Int64>?
-    /// A sentence for each log that couldn't be fetched.
-    package internal(set) var unread: [String] = []
+    /// A sentence for each instance that gave no log.
+    package let unread: [String]
+    /// Set if a gateway failed to give what it has.
+    package let failure: CommandFailure?
     /// What the log shows and the member lacks. Each completes "The audit log shows …".
     package private(set) var missing: [String] = []
     /// The lowest version that may be loaded.
     package private(set) var lowestVersion: UInt64
+    /// Whether the member must decide. False for an ordinary unlock.
+    package private(set) var needsAnswer = false
+    /// The version of later rules that the log shows, and whose text isn't at hand.
+    private(set) var missingVersion: UInt64?
+    private let fleet: Fleet
 
-    /// - Parameter kept: the rules beside the log that the present members have approved.
-    init(_ backup: Backup, log: LoggedChanges, kept: [ApprovedRules], among manifests: LogManifests) {
+    init(_ backup: Backup, logs: Logs, fleet: Fleet) {
+        let log = logs.changes
         let ownLoad = backup.rules.flatMap { log.firstLoad(of: $0.rules) } ?? .min
         // After a restore without the log, a higher version can be the older one.
-        let later = kept.filter {
+        let later = logs.kept.filter {
             $0.rules.version > backup.rules?.rules.version ?? 0 && log.firstLoad(of: $0.rules) ?? .max > ownLoad
         }
         let newest = later.max { $0.rules.version < $1.rules.version }
+        self.fleet = fleet
         rules = newest ?? backup.rules
         areRulesLater = newest != nil
         rulesLoadedAt = rules.flatMap { log.firstLoad(of: $0.rules) }
         logPeriod = log.period
+        unread = logs.unread
+        failure = logs.failure
         let version = rules?.rules.version ?? 0
         let logged = log.highestVersion(after: rulesLoadedAt ?? .min, otherThan: rules?.rules.hash)
         lowestVersion = min(max(version, logged), version + Self.largestStep)
-        let others =
-            log.openFreezes(unknownTo: backup.freezes, under: lowestVersion)
-            + log.lostBranches(of: backup.file, among: manifests)
-            + log.unexplainedChanges(among: manifests, backup.file)
+        let freezes = log.openFreezes(unknownTo: backup.freezes, under: lowestVersion)
+        let branches = backup.file.map { log.lostBranches(of: $0, among: logs.manifests) } ?? []
+        let unexplained = backup.file.map { log.unexplainedChanges(among: logs.manifests, $0) } ?? []
         let hasRival = logged == version && logged > 0
-        if logged > version || hasRival { missing.append("other rules, with version \(logged)") }
+        if logged > version || hasRival {
+            missing.append("other rules, with version \(logged)")
+            if logs.isOfThisQuorum { missingVersion = lowestVersion }
+        }
+        let others = freezes + branches + unexplained
         missing += others
         if hasRival || !others.isEmpty { lowestVersion += 1 }
+
+        // Anyone can upload a rival branch, and a stored state enforces its own members and machines.
+        let hasLostBranch = !branches.isEmpty && backup.file.map(log.goesBeyond) == true
+        let lacksChange = fleet.storedVersion == nil && (hasLostBranch || !unexplained.isEmpty)
+        let showsMore = missingVersion != nil || logs.isOfThisQuorum && (!freezes.isEmpty || lacksChange)
+        needsAnswer = showsMore || lacksProof(backup, logs)
+    }
+
+    /// Whether the rules at hand are in doubt, and nothing vouches for them.
+    private func lacksProof(_ backup: Backup, _ logs: Logs) -> Bool {
+        let version = rules?.rules.version ?? 0
+        let signed = max(fleet.activeVersion, fleet.storedVersion ?? 0)
+        if areRulesLater, rulesLoadedAt == nil, signed < version { return true }
+        guard fleet.activeVersion == 0 else { return false }
+        // A stored state doesn't vouch for a backup, because its server may have been off for as long.
+        if backup.isRestored || backup.lowestVersion > version { return true }
+        let isLogLost = fleet.keepsLog && backup.hasSeenRules && logs.kept.isEmpty && !logs.changes.hasVerifiedLoad
+        return isLogLost && signed == 0
     }
 
     /// Whether there is anything to tell or to ask.
     package var isEmpty: Bool { rules == nil && missing.isEmpty }
+
+    /// Whether the log shows later rules than any run knows, and their text isn't at hand.
+    package var isFleetBehind: Bool { missingVersion ?? 0 > fleet.activeVersion }
+
+    /// The highest version that the log shows after the member's rules.
+    var laterVersion: UInt64? { missingVersion ?? (areRulesLater ? rules?.rules.version : nil) }
+
+    /// Later rules than the member's, whose load an enclave has signed.
+    var provenLaterRules: ApprovedRules? { areRulesLater && rulesLoadedAt != nil ? rules : nil }
 }
 
 extension LoggedChanges {
@@ -79,7 +148,18 @@ extension LoggedChanges {
         entry.manifest != nil || entry.time > genesisTime ?? .min
     }
 
-    fileprivate func firstLoad(of rules: SigningRules) -> Int64? {
+    fileprivate var hasVerifiedLoad: Bool { loads.contains { $0.entry.manifest != nil } }
+
+    /// Whether an enclave has run under a manifest that the file lacks, or has changed the file's latest members.
+    fileprivate func goesBeyond(_ file: QuorumFile) -> Bool {
+        let known = Set((file.confirmed + file.abandoned).map(\.hash))
+        return entries.contains { entry in
+            guard let hash = entry.manifest?.hash else { return false }
+            return !known.contains(hash) || entry.change == .changedMembers && hash == file.head.hash
+        }
+    }
+
+    func firstLoad(of rules: SigningRules) -> Int64? {
         loads.first { $0.hash == rules.hash && $0.entry.manifest != nil }?.entry.time
     }
 

@@ -67,7 +67,7 @@ struct ShareSealAttestedTests {
     @Test("the share is sealed to the key in a new attestation document from the gateway")
     func gateway() async throws {
         try await StubGateway.with(answering: gateway()) { stub, url in
-            let run = await seal(genesis + ["--url", url])
+            let run = await seal(genesis + ["--url", url, "--restore-rules"])
             #expect(run.status == .done)
             let genuine = try isGenuine(run)
             #expect(genuine)
@@ -75,18 +75,27 @@ struct ShareSealAttestedTests {
             #expect(
                 run.errors.hasSuffix(
                     "Sealed for \(fingerprint), attested by \(KnownRoot.development.meaning)\n"))
-            #expect(stub.requests.map(\.path) == ["/enclave/generate-attestation"])
+            #expect(stub.requests.first?.path == "/enclave/generate-attestation")
+        }
+    }
+
+    @Test("no share is sealed if the gateway fails to give its audit log")
+    func unreadLog() async throws {
+        try await StubGateway.with(answering: gateway()) { _, url in
+            let run = await seal(genesis + ["--url", url])
+            #expect(run.status == .failed)
+            #expect(run.errors.contains("Couldn't read the audit log"))
         }
     }
 
     @Test("without a file for the share, the gateway is asked for the genesis too")
     func share() async throws {
         try await StubGateway.with(answering: gateway()) { stub, url in
-            let run = await seal(["--url", url])
+            let run = await seal(["--url", url, "--restore-rules"])
             #expect(run.status == .done)
             let genuine = try isGenuine(run)
             #expect(genuine)
-            #expect(stub.requests.map(\.path) == ["/enclave/genesis", "/enclave/generate-attestation"])
+            #expect(stub.requests.map(\.path).starts(with: ["/enclave/genesis", "/enclave/generate-attestation"]))
         }
     }
 

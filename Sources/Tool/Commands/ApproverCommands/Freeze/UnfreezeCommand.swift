@@ -18,7 +18,8 @@ struct UnfreezeCommand: ToolCommand {
         discussion: """
             Shows which payments will resume and who froze signing, and signs your approval to resume under the \
             active rules. The freeze ends once enough members have run this command. Talk to the person who froze \
-            signing first. If a key was stolen, change the rules before you resume.
+            signing first. If a key was stolen, change the rules instead. While a proposal that takes something away \
+            is pending, the command refuses.
             If you can't reach the gateway, ask a member who can to run the command with --file and send you that \
             file. Run the command with the same option, and send the file back.
             """,
@@ -31,6 +32,7 @@ struct UnfreezeCommand: ToolCommand {
         completion: .file())
     var file: String?
 
+    @OptionGroup var resuming: ResumingOptions
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
@@ -66,11 +68,11 @@ struct UnfreezeCommand: ToolCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         guard statuses.freezes.openVoidedVersion == nil else {
             let grants = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
-            try await RenewedRules(exchange: grants, session: session)
+            try await RenewedRules(exchange: grants, resuming: resuming, session: session)
                 .approve(as: member.read(for: manifest.manifestSet, in: session), isConfirmed: yes)
             return .done
         }
-        let resumption = try sign(for: statuses, under: manifest, in: session)
+        let resumption = try await sign(for: statuses, at: isOnline ? address : nil, under: manifest, in: session)
         try file?.save(resumption, beside: runs)
         guard isOnline else {
             try session.output.lines([
@@ -106,9 +108,10 @@ struct UnfreezeCommand: ToolCommand {
         }
     }
 
+    /// - Parameter address: nil for a member who can't reach the gateway.
     private func sign(
-        for runs: [RunStatus], under manifest: CheckedManifest, in session: CommandSession
-    ) throws -> SignedText {
+        for runs: [RunStatus], at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession
+    ) async throws -> SignedText {
         let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
         let (rules, open) = (runs.lastActive, runs.freezes.open)
         let needed = max(try memory.highestInForce, runs.map(\.lowestMissingVersion).min() ?? 0)
@@ -120,17 +123,15 @@ struct UnfreezeCommand: ToolCommand {
                 """,
                 hint: "Load the rules first: renclave unlock, or renclave rules load FILE")
         }
+        try await resuming.requireNone(
+            of: WaitingRemovals(resumingUnder: nil, runs: runs, at: address, under: manifest, in: session))
         for freeze in open { session.output.remark("Frozen \(TerminalText.printable(freeze.words))") }
         session.output.remark(
             rules == .noRules
                 ? "No rules have been loaded yet." : "Signing will resume under version \(rules.version) of the rules.")
         let approved = try memory.highestWithProposals
         if approved > rules.version {
-            session.output.remark(
-                """
-                Warning: You have approved version \(approved), which is NOT loaded. If signing should resume under \
-                that version, don't end the freeze until it's loaded.
-                """)
+            session.output.remark("Note: You have approved version \(approved), which is NOT loaded.")
         }
         let key = try member.read(for: manifest.manifestSet, in: session)
         try Confirmation.ask("END THE FREEZE, and let callers move money again?", isGiven: yes, in: session)

@@ -82,7 +82,7 @@ struct InboxApproveCommand: ToolCommand {
     ) async throws -> OwnKey? {
         let manifest = exchange.manifest
         let rules = try proposal.draft(under: manifest, in: session)
-        let proven = try await ProvenRules(at: exchange.address, under: manifest, in: session)
+        let proven = try await reading.provenRules(at: exchange, in: session)
         if proven.areInForce(rules) {
             guard proven.lackGrant(rules) || proven.freezes.isFrozen else {
                 _ = try await RulesDelivery(

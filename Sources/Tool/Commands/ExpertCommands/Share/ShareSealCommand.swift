@@ -68,6 +68,8 @@ struct ShareSealCommand: ToolCommand {
 
     @OptionGroup var proposals: OpenProposalOptions
 
+    @OptionGroup var restore: RestoreOptions
+
     @OptionGroup var target: OutputOptions
 
     @Flag(help: "Skip attestation and seal to a key that could belong to anyone. For experiments only.")
@@ -128,7 +130,11 @@ struct ShareSealCommand: ToolCommand {
         }
         let enclave = try await enclave(under: checked, by: vouching, in: session)
         let pair = try member.read(for: checked.shareSet, "share set", in: session)
-        try await proposals.settle(at: asksGateway ? gateway.address(in: session) : nil, under: checked, in: session)
+        let address = try asksGateway ? gateway.address(in: session) : nil
+        try await proposals.settle(at: address, under: checked, in: session)
+        if !insecureDevelopment {
+            try await restore.settle(Restore(under: [checked], at: address, accepted, in: session), in: session)
+        }
         let sealing = try seal(with: pair, checked, enclave, in: session)
         try memory.remember(checked, in: session)
         try levels.rememberShare(under: checked, in: session)

@@ -26,7 +26,8 @@ struct UnlockCommand: ToolCommand {
 
             Once the enclave has the key, the command loads the rules that you most recently approved or saw. If they \
             have budgets and the grant was lost, it asks two questions and approves a new grant. It never lifts a \
-            freeze. On a restore from backups, it first compares them with the audit log, and asks.
+            freeze. It first compares your records with the audit log, takes any later rules from there, and asks if \
+            that leaves a doubt.
 
             With --from, the key comes from another enclave that already has it, and no shares are needed.
             """,
@@ -83,8 +84,8 @@ struct UnlockCommand: ToolCommand {
         if let from = from.flatMap(GatewayAddress.init) {
             // The gateway gets this member's freezes, and a damaged record stops the command, before the key moves.
             try await rules.offer(under: quorum.present.manifest.checked)
+            try await checkRestore(of: quorum, at: address, from: from, in: session)
             try await forward(quorum, from: from, to: address, in: session)
-            try await checkRestore(of: quorum, at: address, in: session)
             await rules.load(under: quorum.present.manifest.checked)
             return .done
         }
@@ -99,9 +100,9 @@ struct UnlockCommand: ToolCommand {
         let member = hasChoice ? try own.find(for: quorum.head.checked.shareSet, in: session) : nil
         switch try await unlocking.prepare(quorum, opening: member.flatMap { try quorum.checkShare(of: $0) }) {
         case .loaded(let report):
+            _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
             try await checkRestore(of: quorum, at: address, in: session)
             try say(report, to: session.output)
-            _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
             if !added.isEmpty {
                 try await rules.offer(under: quorum.present.manifest.checked, with: added)
             }
@@ -164,9 +165,12 @@ struct UnlockCommand: ToolCommand {
 
     /// Also leaves the quorum's changes beside the log, for the next restore.
     private func checkRestore(
-        of quorum: QuorumFile, at address: GatewayAddress?, in session: CommandSession
+        of quorum: QuorumFile, at address: GatewayAddress?, from giver: GatewayAddress? = nil,
+        in session: CommandSession
     ) async throws {
-        try await restore.settle(quorum, at: address, logs: lost.logs.spent, accepted, in: session)
+        let comparison = try Restore(
+            under: quorum.confirmed.map(\.checked), file: quorum, at: address, from: giver, accepted, in: session)
+        try await restore.settle(comparison, logs: lost.logs.spent, in: session)
         if let address { await quorum.leaveChanges(at: address, in: session) }
     }
 

@@ -25,6 +25,11 @@ package struct ProposalOptions: ParsableArguments {
     var liftFreeze = false
 
     @OptionGroup var approving: RulesApprovalOptions
+
+    /// The rules that a proposal would replace.
+    package func provenRules(at exchange: GrantExchange, in session: CommandSession) async throws -> ProvenRules {
+        try await ProvenRules(toChangeAt: exchange.address, under: exchange.manifests, approving.accepted, in: session)
+    }
 }
 
 /// One member's reading and approval of a proposal. What they read and sign comes from ``rules`` and ``proven``. The
@@ -103,6 +108,10 @@ package struct ProposalReview {
 
     /// Signs the rules and their grant. With enough approvals, it loads them and delivers the grant.
     package func approve(_ reported: RulesProposal, as member: OwnKey) async throws {
+        if try options.approving.endsFreeze(proven.freezes) {
+            try await options.approving.resuming.requireNone(
+                of: WaitingRemovals(resumingUnder: rules, at: exchange.address, under: manifest, in: session))
+        }
         let (rules, lifts) = (rules, proven.liftsFreeze)
         let message = RulesApproval.message(forHash: rules.hash, liftsFreeze: lifts, base: proven.base)
         let approval = RulesApproval(try member.approval(of: message), liftsFreeze: lifts, base: proven.base)

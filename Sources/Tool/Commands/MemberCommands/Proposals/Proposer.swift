@@ -59,7 +59,7 @@ struct Proposer {
         self.manifest = manifest
         name = try options.member.name(among: manifest.manifestSet, in: session)
         let address = try options.gateway.address(in: session)
-        proven = try await ProvenRules(at: address, under: manifest, in: session)
+        proven = try await ProvenRules(toChangeAt: address, under: manifests, AttestationOptions.parse([]), in: session)
         others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
     }
 

@@ -16,24 +16,27 @@ import TextFormats
 /// Ends a freeze in the released form, which has voided a version: members approve the same rules under a higher one.
 package struct RenewedRules {
     private let exchange: GrantExchange
+    private let resuming: ResumingOptions
     private let session: CommandSession
 
-    package init(exchange: GrantExchange, session: CommandSession) {
+    package init(exchange: GrantExchange, resuming: ResumingOptions, session: CommandSession) {
         self.exchange = exchange
+        self.resuming = resuming
         self.session = session
     }
 
     /// Approves the proposal that another member has made, or else makes it.
     package func approve(as member: OwnKey, isConfirmed: Bool) async throws {
         let (address, manifest) = (exchange.address, exchange.manifest)
-        let proven = try await ProvenRules(at: address, under: manifest, in: session)
+        var options = try ProposalOptions.parse(["--lift-freeze"])
+        options.approving.resuming = resuming
+        let proven = try await options.provenRules(at: exchange, in: session)
         let old = try await voidedRules(proven)
         let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
         let waiting = try others.waiting(repeating: old, in: session)
         let rules = try waiting ?? old.renumbered(as: proven.freeVersion(for: old, after: others, in: session))
         let review = ProposalReview(
-            rules: rules, proven: proven, options: try ProposalOptions.parse(["--lift-freeze"]), exchange: exchange,
-            session: session)
+            rules: rules, proven: proven, options: options, exchange: exchange, session: session)
         try review.requireApprovable()
         session.output.remark(
             """

@@ -26,6 +26,8 @@ struct RulesApprovalOptions: ParsableArguments {
     @Flag(help: "Approve the rules during a freeze, but keep signing frozen.")
     var keepFrozen = false
 
+    @OptionGroup var resuming: ResumingOptions
+
     /// Whether an approval of new rules also ends these freezes.
     func endsFreeze(_ freezes: FreezeLog) throws(CommandFailure) -> Bool {
         guard keepFrozen else { return freezes.isFrozen }

@@ -60,6 +60,9 @@ struct RulesApproveCommand: ToolCommand {
         let freezes = try await freezes(before: rules, under: manifest, at: address, in: session)
         let endsFreeze = try approving.endsFreeze(freezes)
         if freezes.isFrozen { session.output.remark(freezes.warning(isKept: !endsFreeze)) }
+        if endsFreeze, let manifest, let address {
+            try await requireNoRemoval(beside: rules, under: manifest, at: address, in: session)
+        }
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let member = try member.approver(under: manifest, in: session)
         try Confirmation.ask(
@@ -84,6 +87,19 @@ struct RulesApproveCommand: ToolCommand {
             \(self.file.shellWord)
             """)
         return .done
+    }
+
+    /// Members may approve a file offline, or while the enclave is locked, so `rules load` checks this too.
+    private func requireNoRemoval(
+        beside rules: SigningRules, under manifest: CheckedManifest, at address: GatewayAddress,
+        in session: CommandSession
+    ) async throws {
+        let standing = try? await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        guard standing?.key != nil else { return }
+        try await approving.resuming.requireNone(
+            of: WaitingRemovals(resumingUnder: rules, at: address, under: manifest, in: session))
     }
 
     /// The freezes that an approval of these rules ends. Rules that have already been active end none.

@@ -141,6 +141,8 @@ struct RulesLoadCommand: ToolCommand {
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String
 
+    @OptionGroup var resuming: ResumingOptions
+    @OptionGroup var accepted: AttestationOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
 
@@ -165,8 +167,9 @@ struct RulesLoadCommand: ToolCommand {
                 )
             }
             let approved = ApprovedRules(file.rules, approvals: approvals)
-            let body = approved.json(beside: try file.resumptions(under: members, in: session))
-            return (try await clients[0].call(RulesCalls.load, body), approved, members)
+            let resumptions = try file.resumptions(under: members, in: session)
+            try await check(approved, resumes: !resumptions.isEmpty, under: members, with: clients[0], in: session)
+            return (try await clients[0].call(RulesCalls.load, approved.json(beside: resumptions)), approved, members)
         }
         guard answer.status == 200 else { throw answer.refusal(from: address) }
         let delivery = try await RulesDelivery(
@@ -189,6 +192,21 @@ struct RulesLoadCommand: ToolCommand {
         }
         try recording.get()
         return .done
+    }
+
+    /// A file can be old, and its members may have signed it without a connection.
+    ///
+    /// - Parameter resumes: whether its approvals come with consents to end a freeze.
+    private func check(
+        _ approved: ApprovedRules, resumes: Bool, under members: CheckedManifest, with client: GatewayClient,
+        in session: CommandSession
+    ) async throws {
+        let saved = try own.savedManifests(in: session)
+        try await Restore(under: saved.isEmpty ? [members] : saved, at: client.address, accepted, in: session)
+            .requireLatest(approved)
+        guard resumes, try await EnclaveStanding.ask(client).isFrozen else { return }
+        try await resuming.requireNone(
+            of: WaitingRemovals(resumingUnder: approved.rules, at: client.address, under: members, in: session))
     }
 }
 

@@ -2,43 +2,60 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import CommandKit
 import GatewayAccess
-import Members
+package import Members
 import Quorum
 import Rules
 import Session
 import TextFormats
 
-/// What a member says about the rules that a restore would bring back.
-struct RestoreOptions: ParsableArguments {
+/// What a member says about the rules that an unlock would bring back, if the audit log doesn't settle it.
+package struct RestoreOptions: ParsableArguments {
     @Flag(
         inversion: .prefixedNo,
         help: ArgumentHelp(
             "On a restore, load the rules that are shown, unless the audit log has later changes. With --no-, nothing "
-                + "is signed until members approve new rules. (default: ask)"))
+                + "is signed until members approve new rules. (default: ask if there is a doubt)"))
     var restoreRules: Bool?
 
-    /// Shows what a restore brings back, and records the member's answer. An ordinary unlock passes in silence.
+    /// Creates it without values, as the parser requires.
+    package init() {}
+
+    /// Compares with the audit log. In doubt, it shows what comes back, and records the member's answer.
     ///
     /// - Parameter logs: the member's copies of the audit log.
-    func settle(
-        _ file: QuorumFile, at address: GatewayAddress?, logs: [String], _ accepted: AttestationOptions,
-        in session: CommandSession
-    ) async throws {
-        guard let restore = try await Restore(of: file, at: address, isClaimed: restoreRules != nil, in: session) else {
-            return
+    package func settle(_ restore: Restore, logs: [String] = [], in session: CommandSession) async throws {
+        let (isAnswered, hasRules) = (restoreRules != nil, await restore.hasRules())
+        guard isAnswered || !hasRules else { return }
+        let verdict = try await restore.verdict(withLogs: logs.filter { !MemberFiles.isStandardInput($0) })
+        if let failure = verdict.failure, !isAnswered {
+            throw CommandFailure.refused(
+                "\(failure.sentence) Nothing was sent.",
+                details: failure.details + [.hint("To continue with only your own records, add --restore-rules.")],
+                cause: failure.cause)
         }
-        let verdict = try await restore.verdict(withLogs: logs.filter { !MemberFiles.isStandardInput($0) }, accepted)
-        guard restore.isTooLate ? !verdict.missing.isEmpty : !verdict.isEmpty else { return }
-        for line in page(of: verdict, under: file.head.checked) { session.output.remark(line) }
-        guard !restore.isTooLate else {
+        let isTooLate = await restore.giverHasRules() || hasRules
+        let isInDoubt =
+            isTooLate
+            ? verdict.isFleetBehind || isAnswered && !verdict.missing.isEmpty
+            : !verdict.isEmpty && (isAnswered || verdict.needsAnswer)
+        guard isInDoubt else {
+            // A trial has no log at all, which isn't worth a note at each unlock.
+            for gap in verdict.unread where verdict.logPeriod != nil { session.output.remark("Note: \(gap)") }
+            return try restore.recordProvenRules(of: verdict)
+        }
+        for line in page(of: verdict, under: restore.present) { session.output.remark(line) }
+        guard !isTooLate else {
             throw CommandFailure.failed(
                 "The enclave already has rules, which may be outdated.", hint: "Stop signing now: renclave freeze")
         }
+        try ask(about: verdict, of: restore, in: session)
+    }
+
+    private func ask(about verdict: RestoreVerdict, of restore: Restore, in session: CommandSession) throws {
         guard restoreRules != nil || session.input.isTerminal else {
             throw CommandFailure.failed(
-                "A restore needs your confirmation. Nothing was sent.",
+                "This unlock needs your confirmation. Nothing was sent.",
                 hint: "Run the command in a terminal, or add --restore-rules or --no-restore-rules.")
         }
         let acceptsRules =
@@ -59,7 +76,7 @@ struct RestoreOptions: ParsableArguments {
             rows.add(
                 "Rules", "version \(approved.rules.version)\(loaded), valid until \(time(approved.rules.validUntil))")
             if verdict.areRulesLater {
-                rows.addBelow("They were kept beside the audit log, and replace your backup's.")
+                rows.addBelow("They were kept beside the audit log, and replace yours.")
             }
             if !approved.isComplete(under: present) { rows.addBelow("They need approvals from the present members.") }
             rows.add("Callers", all: approved.rules.callers.map(\.words.text))
@@ -68,14 +85,15 @@ struct RestoreOptions: ParsableArguments {
             rows.add("Audit log", "from \(time(period.lowerBound)), last entry \(time(period.upperBound))")
             rows.addBelow("Changes at other times are unknown.")
         } else {
-            rows.add("Audit log", "NONE, so later changes are unknown. If you have a copy, pass it with --spent.")
+            rows.add(
+                "Audit log", "NONE, so later changes are unknown. If you have a copy, pass it to unlock with --spent.")
         }
-        rows.add("NOT READ", all: verdict.unread)
+        rows.add("NOT READ", all: verdict.unread + [verdict.failure?.sentence].compactMap(\.self))
         rows.add("MISSING", all: verdict.missing.map { "The audit log shows \($0)." })
         let advice =
             "If you can, stop here, and copy the log's whole directory to the server. Or use the folder of a member "
             + "who has those changes."
-        return ["This is a restore. Check what it brings back:"] + rows.lines
+        return ["Your records may be outdated. Check what this unlock brings back:"] + rows.lines
             + (verdict.missing.isEmpty ? [] : [advice])
     }
 }

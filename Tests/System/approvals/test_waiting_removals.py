@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""No one ends a freeze by accident while the proposal that locks out the thief is waiting."""
+
+import json
+
+from json_servers import HostileGateway
+from proposals import FIRST, NORTHWIND, Board
+
+
+def test_a_freeze_ends_only_for_members_who_name_the_waiting_removal(company, stack, subtests):
+    board, (alice, bob, carol) = Board(company).open(), company.people
+    hostile = stack.enter_context(HostileGateway(board.gateway).running())
+
+    def unfreeze(person, *options, at=board.gateway, code=1):
+        ran = person.run(at, "unfreeze", "--yes", *options, code=code)
+        return " ".join((ran.stdout + ran.stderr).split())
+
+    alice.run(board.gateway, "freeze", "--yes")
+    addition = board.propose_receiver(carol, "Northwind", NORTHWIND)
+    new_key = json.loads(alice.run(None, "caller", "create", "fresh").stdout)["public_key"]
+    board.edit(alice, "add", "caller", "payouts", "--replace", "--public-key", new_key)
+    removal = board.propose(alice, "--approve", "--lift-freeze")
+
+    with subtests.test("unfreeze names it, and no proposal that only adds"):
+        refusal = unfreeze(bob)
+        assert f"--without-proposal {removal}" in refusal and "DIFFERENT KEY" in refusal and addition not in refusal
+        unfreeze(bob, "--without-proposal", addition)
+
+    with subtests.test("nor does the approval of other rules end the freeze"):
+        assert f"--without-proposal {removal}" in board.approve(bob, addition, "--lift-freeze", code=1)
+
+    with subtests.test("a failed lookup isn't an empty inbox"):
+        hostile.refusals = {"/proposals": (503, "busy")}
+        assert "Couldn't read the proposals" in unfreeze(bob, at=hostile)
+
+    with subtests.test("a gateway can't hide it from a member who has approved it"):
+        hostile.refusals, hostile.changes = {}, {"/proposals": lambda _: {"proposals": []}}
+        assert removal in unfreeze(alice, at=hostile)
+
+    assert board.pay(FIRST) == "frozen"
+    for person in bob, carol:
+        unfreeze(person, "--without-proposal", removal, code=0)
+    assert board.pay(FIRST) == "signed"
