@@ -176,8 +176,7 @@ package struct Restore: Sendable {
     package func recordProvenRules(of verdict: RestoreVerdict) throws(CommandFailure) {
         guard let later = verdict.provenLaterRules else { return }
         try memory.rememberInForce(later)
-        session.reporter.remark(
-            "Note: The audit log shows version \(later.rules.version) of the rules, which you hadn't seen active.")
+        session.reporter.remark("Note: The audit log has later rules than you had seen active. They replace yours.")
     }
 
     /// Records the member's decision. It goes with their share, so the enclave enforces it.
