@@ -69,6 +69,8 @@ struct LoggedChangesReader {
     private static let kinds = Set([AuditEvent.Kind.start, .rules, .freeze, .state].map(\.rawValue))
     /// Far more than ten years have. It bounds what a hostile gateway can cost.
     private static let mostEntries = 200_000
+    /// Reading more takes long enough to need an explanation.
+    private static let quietMegabytes = 50
 
     /// By their hashes, because files can overlap.
     private var entries: [[UInt8]: AuditEntry] = [:]
@@ -85,8 +87,12 @@ struct LoggedChangesReader {
     /// Reads the logs of a gateway and its peers, and their copies of lost ones.
     ///
     /// - Returns: a sentence for each instance that gave no log.
-    mutating func read(from client: GatewayClient) async throws -> [String] {
+    mutating func read(from client: GatewayClient, reporter: any Reporter) async throws -> [String] {
         var logs = try await GatewayLogs(since: 0, at: client)
+        let megabytes = logs.parts.reduce(0) { $0 &+ ($1.to >> 20) }
+        if megabytes > Self.quietMegabytes {
+            reporter.remark("Reading \(megabytes) MB of audit log. To shorten this, see docs/operating/archiving.md.")
+        }
         for part in await logs.parts + logs.copiesOfLostLogs().flatMap(\.parts) {
             var last: [UInt8]?
             try await logs.fetch(part.whole) { page in

@@ -134,7 +134,7 @@ package struct Restore: Sendable {
         for gateway in gateways {
             do {
                 try await GatewayClient.withClients(of: [gateway], in: session) { clients in
-                    unread += try await reader.read(from: clients[0])
+                    unread += try await reader.read(from: clients[0], reporter: session.reporter)
                     try await clients[0].forEachKeptRules(keep)
                 }
             } catch let cause as CommandFailure {
