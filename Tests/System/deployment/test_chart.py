@@ -145,18 +145,18 @@ def test_the_schema_refuses(name):
 @pytest.mark.parametrize(("values", "cure"), [
     ({"audit": {"enabled": False}}, "set audit.enabled=true"), ({"tokens": "none"}, "set tokens=create"),
     (SETS["private root"], "remove developmentRoot"), ({"server": None}, "not --reuse-values"),
-    ({"server": {"autoUnlock": True}}, "server.insecureTest=true")])
+    ({"server": {"autoUnlock": True}}, "server.insecureTest=true"), ({"tls": {}}, "set tls.existingSecret")])
 def test_the_server_level_is_refused_with_values_that_do_not_fit_it(values, cure):
     with pytest.raises(ChartError, match=cure):
         render(SERVER | values)
 
 
 def test_values_give_every_setting_that_a_pod_can_use():
-    release = Release(render(SETS["audit log and webhook"] | SETS["private root"] | SETS["production"]))
+    release = Release(render(SETS["audit log and webhook"] | SETS["private root"] | SETS["production"]
+                             | {"tls": SERVER["tls"]}))
     given = {*release.settings, *Release(render(SERVER)).settings, *(one["name"] for one in release.gateway["env"]),
              *VALUES.schema["properties"]["settings"]["propertyNames"]["enum"]}
-    of_tls = {"TLS_CERT_FILE", "TLS_KEY_FILE", "TLS_CLIENT_CA_FILE", "PEER_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE",
-              "BROWSER_PORT", "BROWSER_TLS_FILE"}
+    of_tls = {"TLS_CLIENT_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE", "BROWSER_PORT", "BROWSER_TLS_FILE"}
     of_start_script = {"MACHINE_IDENTITY_FILE", "STATE_DIRECTORY"}
     assert SETTINGS - given == of_tls | of_start_script | {"ENCLAVE_USER", "RUST_LOG"}
 
@@ -166,15 +166,16 @@ def test_helm_lint_finds_nothing():
 
 
 @contextlib.contextmanager
-def api_server(secret):
-    """Yield the URL of a server that knows just enough of Kubernetes for helm to look for the tokens."""
+def api_server(secret, pods=None):
+    """Yield the URL of a server that knows just enough of Kubernetes for helm to look for the tokens and the pods."""
     kinds = {"v1": ["Secret", "ConfigMap", "Service", "ServiceAccount"], "apps/v1": ["StatefulSet"],
              "policy/v1": ["PodDisruptionBudget"], "networking.k8s.io/v1": ["NetworkPolicy"]}
     groups = [{"name": version.split("/")[0], "versions": [{"groupVersion": version, "version": "v1"}]}
               for version in kinds if version != "v1"]
     answers = {"/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
                "/api": {"kind": "APIVersions", "versions": ["v1"]}, "/apis": {"kind": "APIGroupList", "groups": groups},
-               "/api/v1/namespaces/vault/secrets/tee-renclave-tokens": secret}
+               "/api/v1/namespaces/vault/secrets/tee-renclave-tokens": secret,
+               "/apis/apps/v1/namespaces/vault/statefulsets/tee-renclave": pods}
     for version, names in kinds.items():
         answers["/api/v1" if version == "v1" else f"/apis/{version}"] = {
             "kind": "APIResourceList", "groupVersion": version, "resources": [
@@ -208,13 +209,22 @@ def test_an_upgrade_changes_neither_the_tokens_nor_the_pods():
     assert later.set == first.set and not later.of("Secret")
 
 
+def test_servers_that_run_without_tls_can_be_upgraded_but_an_upgrade_never_drops_tls():
+    plain = Release(render(SERVER | {"tls": {"allowPlaintext": True}})).set
+    with api_server(None, plain) as url:
+        assert Release(render({"mode": "server"}, upgraded_on=url)).set == plain
+    with api_server(None, Release(render(SERVER)).set) as url, pytest.raises(ChartError, match="requires TLS"):
+        render({"mode": "server"}, upgraded_on=url)
+
+
 def test_the_tokens_are_no_part_of_the_release_which_a_rollback_would_restore():
     secret, = Release(render({})).of("Secret")
     assert secret["metadata"]["annotations"]["helm.sh/hook"] == "pre-install,pre-upgrade"
 
 
 def test_without_a_cluster_only_the_server_level_gets_audit_volumes_by_default():
-    assert [Release(render({"mode": mode})).claims for mode in ("dev", "server")] == [[], ["audit", "enclave"]]
+    assert [Release(render({"mode": mode, "tls": SERVER["tls"]})).claims for mode in ("dev", "server")] == [
+        [], ["audit", "enclave"]]
 
 
 @pytest.mark.parametrize(("values", "size", "quota"), [

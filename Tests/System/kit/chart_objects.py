@@ -162,8 +162,14 @@ def rules_of_networks(release, namespace, egress):
     port = release.settings["HOST_PORT"]
     is_single_server = "enclave" in release.claims and release.set["spec"]["replicas"] == 1
     pods = [f"{release.set['metadata']['name']}-{each}.{peers}" for each in range(release.set["spec"]["replicas"])]
+    has_tls = any(one["name"] == "TLS_CERT_FILE" for one in release.gateway.get("env", []))
+    scheme = "https" if has_tls else "http"
+    callers = [release.gateway[probe]["httpGet"] for probe in PROBES & release.gateway.keys()]
+    callers += [monitor["spec"]["podMetricsEndpoints"][0] for monitor in release.of("PodMonitor")]
+    yield "probes and Prometheus use the gateway's scheme", all(
+        one.get("scheme", "http").lower() == scheme for one in callers)
     yield "PEERS is the peers' service and each pod, and a single server has none", release.settings.get("PEERS") == (
-        None if is_single_server else ",".join(f"http://{host}.{namespace}.svc:{port}" for host in [peers, *pods]))
+        None if is_single_server else ",".join(f"{scheme}://{host}.{namespace}.svc:{port}" for host in [peers, *pods]))
     headless = services.pop(peers)
     yield "the peers' service includes instances without a key, which need it to get one", (
         headless.get("clusterIP") == "None" and headless.get("publishNotReadyAddresses") is True)

@@ -4,7 +4,7 @@
 
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 EGRESS = [{"to": [{"ipBlock": {"cidr": "192.0.2.7/32"}}], "ports": [{"protocol": "TCP", "port": 443}]}]
-SERVER = {"mode": "server", "audit": {"enabled": True}}
+SERVER = {"mode": "server", "audit": {"enabled": True}, "tls": {"existingSecret": "gateway-tls"}}
 SIGNER = {"enabled": True, "existingSecret": "payouts", "egress": EGRESS,
           "database": {"url": "postgresql://signer@db.example:5432/journal", "existingSecret": "database"}}
 
@@ -15,6 +15,7 @@ SETS = {
     "tokens of the operator": {"tokens": "existing"},
     "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
     "servers": SERVER,
+    "monitored servers with signers": SERVER | {"podMonitor": {"enabled": True}, "signer": SIGNER},
     "one server that unlocks itself": SERVER | {
         "replicas": 1, "server": {"autoUnlock": True, "insecureTest": True, "storageClass": "local"}},
     "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
@@ -36,7 +37,7 @@ SETS = {
         "networkPolicy": {"egress": EGRESS},
     },
     "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},
-    "reused values, which lack these": {"audit": None, "webhook": None, "server": None, "signer": None},
+    "reused values, which lack these": {"audit": None, "webhook": None, "server": None, "signer": None, "tls": None},
     "signers": {"signer": SIGNER | {"clients": [{"podSelector": {"matchLabels": {"app": "shop"}}}]}},
     "monitored signers with TLS": {
         "podMonitor": {"enabled": True, "labels": {"a": "b"}},

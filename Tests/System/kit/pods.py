@@ -85,15 +85,16 @@ class Cluster:
 class Pod:
     """One pod of the set, which runs from the start."""
 
-    def __init__(self, cluster, values, ordinal):
+    def __init__(self, cluster, values, ordinal, name="tee"):
         self.cluster = cluster
-        self.release = Release(render(values))
+        self.release = Release(render(values, name))
         self.ordinal = ordinal
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"pod{ordinal}-", dir=cluster.folder))
         # In a cluster's DNS, the headless service has the addresses of all pods, and each pod has a name below it.
         service = f"{self.release.set['spec']['serviceName']}.vault.svc"
         hosts = [f"{address(each)} {service} {self.release.set['metadata']['name']}-{each}.{service}\n"
                  for each in range(self.release.set["spec"]["replicas"])]
+        hosts.append(f"{address(0)} {self.release.set['metadata']['name']}.vault.svc\n")  # the clients' service
         (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(hosts))
         self._make_volumes()
         for container in self.release.pod["initContainers"]:
@@ -146,9 +147,10 @@ class Pod:
 
     def ask(self, path, *options):
         """The answer to a request like a kubelet's, or nothing if it is no success."""
-        url = f"http://{address(self.ordinal)}:{self.release.settings['HOST_PORT']}{path}"
+        scheme = self.release.gateway["livenessProbe"]["httpGet"].get("scheme", "http").lower()
+        url = f"{scheme}://{address(self.ordinal)}:{self.release.settings['HOST_PORT']}{path}"
         return subprocess.run([*self.cluster.node.launcher, "curl", "--silent", "--fail", "--max-time", "5",
-                               "--noproxy", "*", *options, url], capture_output=True, check=False).stdout
+                               "--insecure", "--noproxy", "*", *options, url], capture_output=True, check=False).stdout
 
     def passes(self, probe):
         return bool(self.ask(self.release.gateway[probe]["httpGet"]["path"]))

@@ -193,7 +193,8 @@ def fleet(plane, node):
 
 def test_a_server_unlocks_itself_in_a_new_pod_and_remembers_its_budget(plane, node):
     server = Release(plane, "server")
-    server.install(mode="server", replicas=1, server={"autoUnlock": True, "insecureTest": True})
+    server.install(mode="server", replicas=1, server={"autoUnlock": True, "insecureTest": True},
+                   tls={"allowPlaintext": True})
     server.wait("the server runs", lambda: server.information(PODS[0]))
     server.kubectl("exec renclave-0 -c enclave -- cat /var/lib/renclave-enclave/machine/certificate >first.machine")
     server.as_members(CEREMONY.format(level="--machine first.machine") + RULES)

@@ -3,44 +3,48 @@
 """The chart runs the server level. No cluster runs its pods, so this tests no seccomp profile, limit or image."""
 
 import json
+import re
 import signal
 import subprocess
 
 import pytest
+import yaml
 from budget_trial import ASSETS, DAILY, PAYOUTS, ether
-from instances import MEMBER_ENVIRONMENT, find_executables, wait_until
-from pods import Cluster, Pod, address, end
+from instances import MEMBER_ENVIRONMENT, ROOT, find_executables, wait_until
+from pods import Cluster, Pod, end
 
 pytestmark = pytest.mark.usefixtures("real_words")
 
 PRIVATE = "/var/lib/renclave-enclave"
-SERVER = {"mode": "server", "audit": {"enabled": True}, "drainSeconds": 0}
+SERVER = {"mode": "server", "audit": {"enabled": True}, "drainSeconds": 0, "tls": {"allowPlaintext": True}}
 FINDS_SECRETS = ["sh", "-c", "find /run /var -name identity -o -name state | grep ."]
 
 
 class People:
-    """Two members and a caller on the node, who use the gateway at the first address."""
+    """Two members and a caller who reach the first pod's loopback address, as port forwarding does."""
 
-    def __init__(self, cluster, token):
-        self.cluster, self.token, self.folder = cluster, token, cluster.folder / "people"
+    def __init__(self, cluster, token, authority=None):
+        self.launcher, self.token, self.folder = cluster.networks[0].launcher, token, cluster.folder / "people"
+        self.url = f"{'https' if authority else 'http'}://localhost:3000"
+        self.trust = {"RENCLAVE_CA_FILE": authority, "CURL_CA_BUNDLE": authority} if authority else {}
         self.folder.mkdir()
 
     def run(self, *arguments, check=True):
-        settings = {"HOME": str(self.folder), "RENCLAVE_URL": f"http://{address(0)}:3000", "RENCLAVE_TOKEN": self.token,
-                    "RENCLAVE_QUORUM": "treasury.quorum"}
-        ran = subprocess.run([*self.cluster.node.launcher, find_executables() / "renclave", *arguments], text=True,
+        settings = {"HOME": str(self.folder), "RENCLAVE_URL": self.url, "RENCLAVE_TOKEN": self.token,
+                    "RENCLAVE_QUORUM": "treasury.quorum", **self.trust}
+        ran = subprocess.run([*self.launcher, find_executables() / "renclave", *arguments], text=True,
                              env=MEMBER_ENVIRONMENT | settings, cwd=self.folder, stdin=subprocess.DEVNULL,
                              capture_output=True, check=False)
         assert ran.returncode == 0 or not check, ran.stderr
         return ran
 
-    def each(self, *arguments):
-        return [self.run(*arguments, "--as", name) for name in ("alice", "bob")]
+    def each(self, *arguments, check=True):
+        return [self.run(*arguments, "--as", name, check=check) for name in ("alice", "bob")]
 
     def ask(self, path):
         return json.loads(subprocess.run(
-            [*self.cluster.node.launcher, "curl", "--silent", "--noproxy", "*", "--oauth2-bearer", self.token,
-             f"http://{address(0)}:3000{path}"], capture_output=True, check=False).stdout or "{}")
+            [*self.launcher, "curl", "--silent", "--noproxy", "*", "--oauth2-bearer", self.token,
+             self.url + path], env=MEMBER_ENVIRONMENT | self.trust, capture_output=True, check=False).stdout or "{}")
 
     def wait_for(self, state):
         wait_until(f"the state is {state}", lambda: self.ask("/enclave/info").get("state") == state, 0.1)
@@ -96,9 +100,31 @@ def test_a_killed_pod_unlocks_itself_and_the_budget_keeps_its_count(cluster):
     assert people.pay(5, 3) == ["over_budget", "signed"]
 
 
-def test_each_pod_is_a_machine_that_members_approve_and_an_update_keeps_key_and_count(cluster):
-    values = SERVER | {"replicas": 2, "drainSeconds": 1}
-    pods, people = [Pod(cluster, values, ordinal) for ordinal in (0, 1)], People(cluster, cluster.tokens["operator"])
+def values_in(guide):
+    return yaml.safe_load(re.search(r"(?s)```yaml\n(.*?)```", (ROOT / f"docs/operating/{guide}.md").read_text())[1])
+
+
+def create_certificate_as_in_the_guide(folder):
+    """Return its file. The folder then has the secret's keys."""
+    command = re.search(r"(?s)\nopenssl req .*?[^\\]\n", (ROOT / "docs/operating/kubernetes.md").read_text())[0]
+    subprocess.run(["sh", "-ec", f"{command}cp tls.crt ca.crt"], cwd=folder, check=True, capture_output=True)
+    return str(folder / "ca.crt")
+
+
+def doctor_passes_as_the_signer(pod):
+    """With the address and the authority that the chart gives its signers."""
+    signers, = [one for one in pod.release.of_signers if one["kind"] == "StatefulSet"]
+    settings = [one for one in signers["spec"]["template"]["spec"]["containers"][0]["env"]
+                if one["name"] in ("RENCLAVE_URL", "RENCLAVE_CA_FILE")]
+    settings.append({"name": "RENCLAVE_TOKEN", "value": pod.cluster.tokens["operator"]})
+    return pod.launch(pod.release.gateway | {"name": "doctor", "env": settings},
+                      ["renclave", "doctor", "--allow-unverified"]).wait() == 0
+
+
+def test_the_guides_pods_are_approved_machines_that_keep_key_and_count_in_an_update_and_pass_doctor(cluster):
+    values = values_in("kubernetes") | values_in("container-signers") | {"replicas": 2, "drainSeconds": 1}
+    people = People(cluster, cluster.tokens["operator"], create_certificate_as_in_the_guide(cluster.folder))
+    pods = [Pod(cluster, values, ordinal, "renclave") for ordinal in (0, 1)]
     people.spend_6_of_10(machine_of(pods[0]))
     wait_until("the second enclave answers", pods[1].information, 0.1)
     assert "key_check" not in pods[1].information()
@@ -111,6 +137,12 @@ def test_each_pod_is_a_machine_that_members_approve_and_an_update_keeps_key_and_
     values["expectedQuorumKey"] = pods[0].information()["quorum_key_fingerprint"]
     for ordinal in 1, 0:
         assert pods[ordinal].stop() == [0, 0]
-        pods[ordinal] = Pod(cluster, values, ordinal)
+        pods[ordinal] = Pod(cluster, values, ordinal, "renclave")
         wait_until("all instances are ready", lambda: all(pod.passes("readinessProbe") for pod in pods), 0.1)
     assert people.pay(5, 4) == ["over_budget", "signed"]
+
+    people.each("drill", "treasury.quorum", check=False)  # it fails until enough members have responded
+    report = json.loads(people.run("doctor", "--json", check=False).stdout)
+    results = {check["name"]: check["result"] for check in report["checks"]}
+    assert "failure" not in results.values() and results["level"] == results["tls"] == "ok", report
+    assert doctor_passes_as_the_signer(pods[0]), (pods[0].folder / "doctor.log").read_text()

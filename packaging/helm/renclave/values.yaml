@@ -30,6 +30,13 @@ expectedQuorumKey: ""
 # from a secret of your own. none: no. See docs/operating/kubernetes.md.
 tokens: auto
 
+# TLS between the gateways and their clients and peers. A new release in the mode server requires one of these values.
+tls:
+  # A secret with tls.crt, tls.key and ca.crt. docs/operating/kubernetes.md lists the names in the certificate.
+  existingSecret: ""
+  # Allows plain HTTP in the mode server: for a test, or if a service mesh encrypts the pods' traffic.
+  allowPlaintext: false
+
 image:
   repository: renclave-v2
   # Empty: the chart's appVersion.

@@ -139,7 +139,17 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- fail "server mode requires tokens: set tokens=create or tokens=existing" -}}
 {{- else if .Values.developmentRoot.existingSecret -}}
 {{- fail "in server mode, each instance has its own root: remove developmentRoot" -}}
+{{- else if not (or (.Values.tls).existingSecret (.Values.tls).allowPlaintext) -}}
+{{- /* A release that runs without TLS already may continue. */ -}}
+{{- $live := include "renclave.liveVolumes" . -}}
+{{- if or (not $live) (contains "[tls]" $live) -}}
+{{- fail "server mode requires TLS, or tokens cross the network unencrypted: set tls.existingSecret as docs/operating/kubernetes.md describes, or tls.allowPlaintext=true for a test or behind a service mesh" -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "renclave.scheme" -}}
+{{- if (.Values.tls).existingSecret }}https{{ else }}http{{ end -}}
 {{- end -}}
 
 {{- /* No container has any privileges. Each one sets its user next to this. */ -}}
@@ -158,7 +168,7 @@ seccompProfile:
 {{- /* Each pod's own name. A pod that is gone leaves the headless service, but this name then marks it as missing. */ -}}
 {{- define "renclave.podPeers" -}}
 {{- range until (int .Values.replicas) -}}
-,http://{{ include "renclave.fullname" $ }}-{{ . }}.{{ include "renclave.headless" $ }}.{{ $.Release.Namespace }}.svc:{{ $.Values.gateway.port }}
+,{{ include "renclave.scheme" $ }}://{{ include "renclave.fullname" $ }}-{{ . }}.{{ include "renclave.headless" $ }}.{{ $.Release.Namespace }}.svc:{{ $.Values.gateway.port }}
 {{- end -}}
 {{- end -}}
 
@@ -178,7 +188,7 @@ HOST_ADDRESS: {{ .Values.gateway.address | quote }}
 DRAIN_MS: {{ mul .Values.drainSeconds 1000 | quote }}
 READY_STATE: ApplicationReady
 {{- if or (ne .Values.mode "server") (gt (int .Values.replicas) 1) }}
-PEERS: "http://{{ include "renclave.headless" . }}.{{ .Release.Namespace }}.svc:{{ .Values.gateway.port }}{{ include "renclave.podPeers" . }}"
+PEERS: "{{ include "renclave.scheme" . }}://{{ include "renclave.headless" . }}.{{ .Release.Namespace }}.svc:{{ .Values.gateway.port }}{{ include "renclave.podPeers" . }}"
 {{- end }}
 {{- if eq .Values.mode "server" }}
 AUTO_UNLOCK: {{ (.Values.server).autoUnlock | quote }}

@@ -34,4 +34,13 @@ spec:
           name: {{ include "renclave.tokens" . | quote }}
           key: monitor
       {{- end }}
+      {{- with (.Values.tls).existingSecret }}
+      scheme: https
+      tlsConfig:
+        serverName: "{{ include "renclave.fullname" $ }}.{{ $.Release.Namespace }}.svc"
+        ca:
+          secret:
+            name: {{ . | quote }}
+            key: ca.crt
+      {{- end }}
 {{- end }}

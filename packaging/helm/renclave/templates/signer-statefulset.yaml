@@ -93,7 +93,11 @@ spec:
             {{- end }}
           env:
             - name: RENCLAVE_URL
-              value: "http://{{ include "renclave.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.port }}"
+              value: "{{ include "renclave.scheme" . }}://{{ include "renclave.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.port }}"
+            {{- if (.Values.tls).existingSecret }}
+            - name: RENCLAVE_CA_FILE
+              value: /run/renclave-tls/ca.crt
+            {{- end }}
             {{- if include "renclave.locked" . }}
             - name: RENCLAVE_TOKEN_FILE
               value: gateway-token
@@ -155,6 +159,11 @@ spec:
               readOnly: true
             - name: copy
               mountPath: /signer-copy
+            {{- if (.Values.tls).existingSecret }}
+            - name: gateway-ca
+              mountPath: /run/renclave-tls
+              readOnly: true
+            {{- end }}
             {{- if $tokens }}
             - name: tokens
               mountPath: /signer-tokens
@@ -209,6 +218,15 @@ spec:
             secretName: {{ $signer.existingSecret | quote }}
             # 0440
             defaultMode: 288
+        {{- with (.Values.tls).existingSecret }}
+        - name: gateway-ca
+          secret:
+            secretName: {{ . | quote }}
+            defaultMode: 288
+            items:
+              - key: ca.crt
+                path: ca.crt
+        {{- end }}
         {{- if $tokens }}
         - name: tokens
           secret:

@@ -6,6 +6,7 @@ Copyright (c) the renclave authors
 {{- $audit := default dict .Values.audit -}}
 {{- $webhook := default dict .Values.webhook -}}
 {{- $signsEvents := and $webhook.existingSecret $webhook.signed -}}
+{{- $tls := (.Values.tls).existingSecret -}}
 {{- $isAudited := include "renclave.audited" . -}}
 {{- $isServer := eq .Values.mode "server" -}}
 {{- if $isServer }}{{ include "renclave.requireServerValues" . }}{{ end -}}
@@ -164,6 +165,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            {{- if .Values.server.autoUnlock }}
+            # The chart has made this check itself, and a release that unlocks itself must be able to add pods.
+            - name: INSECURE_TEST
+              value: "true"
+            {{- end }}
           {{- else }}
           command: ["/app/bin/renclave-enclave-dev"]
           {{- end }}
@@ -214,7 +220,7 @@ spec:
           envFrom:
             - configMapRef:
                 name: {{ include "renclave.fullname" . | quote }}
-          {{- if or (include "renclave.locked" .) $webhook.existingSecret $isAudited }}
+          {{- if or (include "renclave.locked" .) $webhook.existingSecret $isAudited $tls }}
           env:
             {{- if $isAudited }}
             # Also here, because a rollback that Kubernetes refuses for the set still changes the ConfigMap.
@@ -228,6 +234,14 @@ spec:
               value: /run/renclave-tokens/tokens
             - name: PEER_TOKEN_FILE
               value: /run/renclave-tokens/peer
+            {{- end }}
+            {{- if $tls }}
+            - name: TLS_CERT_FILE
+              value: /run/renclave-tls/tls.crt
+            - name: TLS_KEY_FILE
+              value: /run/renclave-tls/tls.key
+            - name: PEER_CA_FILE
+              value: /run/renclave-tls/ca.crt
             {{- end }}
             {{- with $webhook.existingSecret }}
             - name: WEBHOOK_URL
@@ -257,6 +271,9 @@ spec:
             httpGet:
               path: /livez
               port: http
+              {{- if $tls }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 1
             timeoutSeconds: 2
             failureThreshold: 60
@@ -265,6 +282,9 @@ spec:
             httpGet:
               path: /livez
               port: http
+              {{- if $tls }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 10
             timeoutSeconds: 3
             failureThreshold: 3
@@ -272,6 +292,9 @@ spec:
             httpGet:
               path: /readyz
               port: http
+              {{- if $tls }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
@@ -288,6 +311,11 @@ spec:
             {{- if include "renclave.locked" . }}
             - name: tokens
               mountPath: /run/renclave-tokens
+              readOnly: true
+            {{- end }}
+            {{- if $tls }}
+            - name: tls
+              mountPath: /run/renclave-tls
               readOnly: true
             {{- end }}
             {{- if $signsEvents }}
@@ -316,6 +344,16 @@ spec:
             items:
               - {key: tokens, path: tokens}
               - {key: peer, path: peer}
+        {{- end }}
+        {{- if $tls }}
+        - name: tls
+          secret:
+            secretName: {{ $tls | quote }}
+            defaultMode: 292
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
         {{- end }}
         - name: run
           emptyDir:
