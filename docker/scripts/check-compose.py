@@ -104,7 +104,9 @@ def promises_of_server(made: dict) -> dict[str, bool]:
         "the enclave has no network": enclave.get("network_mode") == "none",
         "the enclave may lock memory": "memlock" in enclave["ulimits"],
         "the enclave has the memory for its first start": int(enclave["mem_limit"].removesuffix("m")) >= 320,
-        "each project has volumes of its own": not any(made["volumes"].values()),
+        "each project has volumes of its own, and down --volumes deletes only the socket's": made["volumes"] == {
+            "enclave-socket": None, **{name: {"external": True, "name": f"${{COMPOSE_PROJECT_NAME:-server}}_{name}"}
+                                       for name in ("enclave-files", "gateway-files", "server-files")}},
     }
 
 

@@ -8,6 +8,8 @@
 #
 # An empty volume becomes a new machine with the name in MACHINE_NAME. So an identity never leaves its volume. A new
 # machine gets no key until members approve FOLDER/machine/certificate.
+#
+# A container has no TPM, so turning AUTO_UNLOCK on requires INSECURE_TEST=true.
 set -euo pipefail
 
 umask 077
@@ -25,6 +27,23 @@ require_memory() {
         $((needed >> 20)) $((limit >> 20)) \
         "mem_limit and memswap_limit in the compose file, or enclave.resources.limits.memory in the chart." >&2
     exit 71
+}
+
+# A machine that unlocks itself already may continue. It has no marker, also if an earlier release has created it.
+require_safe_unlocking() {
+    local marker=$folder/members-unlock
+    if [[ ${AUTO_UNLOCK:-} != true ]]; then
+        # An invalid value starts no enclave, and a full disk must not stop one.
+        [[ ${AUTO_UNLOCK:-false} != false ]] || touch "$marker" || true
+    elif [[ ${INSECURE_TEST:-} == true ]]; then
+        rm -f "$marker"
+    elif [[ -e $marker || ! -e $machine ]]; then
+        printf 'start-server: %s %s %s\n' \
+            "A container has no TPM, so with AUTO_UNLOCK any snapshot or copy of the disk has the key, and can sign" \
+            "under rules that the members have since replaced. Remove AUTO_UNLOCK from .env." \
+            "If this server will never hold real money, add INSECURE_TEST=true instead." >&2
+        exit 2
+    fi
 }
 
 # The folder gets its name last, so that a crash leaves no half of a machine.
@@ -57,6 +76,7 @@ publish_machine() {
 mkdir -p "$STATE_DIRECTORY"
 # For a pod's fsGroup, Kubernetes may open all files of a volume to the group each time it mounts it.
 chmod -R go=,g-s "$folder"
+require_safe_unlocking
 [[ -e $machine ]] || create_machine
 [[ -z ${ENCLAVE_SOCKET:-} ]] || publish_machine
 exec renclave-enclave-server

@@ -17,6 +17,8 @@ set -uo pipefail
 . docker/scripts/members.sh
 
 unset PUBLISH_ADDRESS PUBLISH_PORT AUTO_UNLOCK MACHINE_NAME
+export COMPOSE_PROJECT_NAME=renclave-test
+volumes=("$COMPOSE_PROJECT_NAME"_{enclave,gateway,server}-files)
 project=$folder/docker/server
 machine=/var/lib/renclave-enclave/machine
 port=3000
@@ -25,6 +27,7 @@ compose() { compose_with docker/server/docker-compose.yml "$@"; }
 
 leave() {
     compose down --volumes --timeout 20 >/dev/null 2>&1
+    "$engine" volume rm "${volumes[@]}" >/dev/null 2>&1
     clean_up
 }
 
@@ -33,7 +36,7 @@ secrets_in() { compose exec -T "$1" find /run /var -name identity -o -name state
 
 # admin <arguments of the tool…>: in the administrator's folder, for the project of this test.
 admin() {
-    env -C "$folder/admin" COMPOSE_PROJECT_NAME=renclave-test MACHINE_NAME=vault1 METRICS_SOCKET_FILE=/dev/null \
+    env -C "$folder/admin" MACHINE_NAME=vault1 METRICS_SOCKET_FILE=/dev/null \
         RENCLAVE_ENGINE="$engine" "$root/docker/server/renclave" "$@"
 }
 
@@ -52,6 +55,8 @@ says() {
 }
 
 test_first_start() {
+    local name
+    for name in "${volumes[@]}"; do run "the volume $name is created" "$engine" volume create "$name"; done
     run "docker-compose up" compose up -d
     container=$(compose ps -q gateway)
     serves "… starts a new machine"
@@ -122,7 +127,7 @@ test_rotation() {
 
 test_restart() {
     local name
-    run "docker-compose down" compose down
+    run "docker-compose down --volumes" compose down --volumes
     run "… and up again" compose up -d
     container=$(compose ps -q gateway)
     serves "… starts the same machine"

@@ -4,16 +4,19 @@
 # One instance of the server level; see docs/operating/containers.md. Root on this machine, and anyone who may use its
 # container engine or read the volume enclave-files, can take the key alone.
 #
-# Put the variables into the file .env in this folder, and run "docker-compose up -d" here:
+# Put the variables into the file .env in this folder, create the external volumes below, and run
+# "docker-compose up -d" here:
 #
 #   MACHINE_NAME                    the name that members see; used only at the first start
-#   AUTO_UNLOCK                     only for tests: true stores the quorum key too, so any snapshot can sign
+#   AUTO_UNLOCK, INSECURE_TEST      only for tests: both true store the quorum key too, so any snapshot can sign
+#   COMPOSE_PROJECT_NAME            begins the volumes' names; by default server
 #   PUBLISH_ADDRESS, PUBLISH_PORT   by default 127.0.0.1 and 3000
 #
 # The script "renclave" in this folder then runs the administrator's commands, such as "server init".
 #
-# Put further settings into docker-compose.override.yml. Another project name (-p) gives another instance, with its own
-# volumes and identity. docker/docker-compose.yml in the sources explains the limits.
+# Put further settings into docker-compose.override.yml. Another COMPOSE_PROJECT_NAME gives another instance, with its
+# own volumes and identity. Compose 1.29 doesn't set it for -p. docker/docker-compose.yml in the sources explains the
+# limits.
 
 x-confined: &confined
   image: docker-renclave-v2
@@ -72,6 +75,7 @@ services:
       ENCLAVE_ALLOWED_UIDS: "10002"
       MACHINE_NAME: ${MACHINE_NAME:?set it in .env}
       AUTO_UNLOCK: ${AUTO_UNLOCK:-false}
+      INSECURE_TEST: ${INSECURE_TEST:-false}
     volumes:
       - enclave-socket:/run/renclave
       - enclave-files:/var/lib/renclave-enclave
@@ -89,12 +93,18 @@ services:
       memlock: 8388608
       nofile: 1024
 
-# They take owner and mode from the image's directories.
+# They take owner and mode from the image's directories. "down --volumes" never deletes an external volume.
 volumes:
   enclave-socket:
   # The identity and the state. Never copy it, and keep it out of backups.
   enclave-files:
+    external: true
+    name: ${COMPOSE_PROJECT_NAME:-server}_enclave-files
   # Tokens, TLS and the audit log.
   gateway-files:
+    external: true
+    name: ${COMPOSE_PROJECT_NAME:-server}_gateway-files
   # What "renclave server" has set, and the administrator's invitation.
   server-files:
+    external: true
+    name: ${COMPOSE_PROJECT_NAME:-server}_server-files

@@ -198,7 +198,8 @@ CHANGES
     check_compose_file docker/server/docker-compose.yml <<'CHANGES'
 a gateway that mounts the identity|s/- gateway-files:/- enclave-files:/
 too little memory for the first start|s/384m/128m/
-a volume that all instances share|s/^  enclave-files:/& {name: shared}/
+a volume that all instances share|s/name: .*_enclave-files/name: shared/
+a volume that down --volumes deletes|/external: true/d
 CHANGES
 }
 

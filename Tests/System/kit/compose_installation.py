@@ -76,7 +76,8 @@ class ComposeInstallation(Installation):
         self.write("opt/image.env", "".join(f"{name}={value}\n" for name, value in image.items()))
         self.write("opt/volumes", "".join(
             f"{volume.split(':')[1]} {volume.split(':')[0]}\n" for volume in services["gateway"]["volumes"]))
-        chosen = {"enclave": {"MACHINE_NAME": self.name, "AUTO_UNLOCK": str(auto_unlock).lower()}, "gateway": {}}
+        unlocking = dict.fromkeys(["AUTO_UNLOCK", "INSECURE_TEST"], str(auto_unlock).lower())
+        chosen = {"enclave": {"MACHINE_NAME": self.name, **unlocking}, "gateway": {}}
         for name, unit in ("enclave", "renclave-enclave"), ("gateway", "renclave-host"):
             service = services[name]
             user, group = service["user"].split(":")

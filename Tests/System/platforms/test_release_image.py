@@ -54,3 +54,4 @@ def test_an_administrator_starts_a_server_with_the_releases_compose_file(guest):
         assert "alice.invitation" in from_release(guest, commands("operating/containers.md", "## The server level"))
     finally:
         from_release(guest, "cd /opt/renclave/server; docker-compose down --volumes")
+        from_release(guest, "docker volume rm server_enclave-files server_gateway-files server_server-files")

@@ -4,6 +4,7 @@
 
 import json
 import re
+import subprocess
 
 import pytest
 from compose_installation import COMPOSE_COMMAND, ComposeInstallation
@@ -114,6 +115,22 @@ def test_init_keeps_the_enclave_and_earlier_tokens_and_invitations_can_be_renewe
     server.run(f"echo 'http://127.0.0.1:{server.port}/?a=$b&c' | renclave server webhook")
     assert json.loads(server.get("/info?verbose", server.invitation("root"))[1])["installation"]["webhook"]
     assert server.information()["enclave_id"] == enclave["enclave_id"]
+
+
+def test_auto_unlock_starts_only_on_a_machine_that_has_it_already_or_in_a_test(folder):
+    (folder / "renclave-enclave-server").symlink_to("/bin/true")
+
+    def starts(**settings):
+        ran = subprocess.run([ROOT / "docker/scripts/start-server.sh", folder / "volume"], capture_output=True,
+                             env={"PATH": f"{folder}:/usr/bin", **settings}, text=True, check=False)
+        assert ran.returncode == 0 or (ran.returncode == 2 and "INSECURE_TEST=true" in ran.stderr), ran.stderr
+        return ran.returncode == 0
+
+    assert not starts(AUTO_UNLOCK="true")
+    (folder / "volume/machine").mkdir()  # as an earlier release left it
+    assert starts(AUTO_UNLOCK="true") and starts(AUTO_UNLOCK="false")
+    assert not starts(AUTO_UNLOCK="true")
+    assert starts(AUTO_UNLOCK="true", INSECURE_TEST="true")
 
 
 def test_what_a_container_cannot_do_is_refused_with_the_way_out(server):

@@ -60,9 +60,10 @@ struct ServerContainers {
         guard isOn != unlocksItself else { return }
         // A new server would be refused with --auto-unlock.
         let lead = isOn && !isSetUp ? "Set" : "\(isOn ? "Add" : "Omit") --auto-unlock, or set"
+        let setting = unlocksItself ? "AUTO_UNLOCK=true and INSECURE_TEST=true (only for tests)" : "AUTO_UNLOCK=false"
         throw CommandFailure.failed(
             "The enclave's container is running with AUTO_UNLOCK=\(isOn). Nothing was changed.",
-            hint: "\(lead) AUTO_UNLOCK=\(unlocksItself) in .env and run: \(installation.upgradeCommand)")
+            hint: "\(lead) \(setting) in .env and run: \(installation.upgradeCommand)")
     }
 
     /// Returns when the old gateway has ended.
