@@ -22,7 +22,7 @@ if [[ -s $1/token && ! -e ${SERVER_SETTINGS:-} ]]; then
     cat >&2 <<END
 This gateway requires a token. To try it, paste these lines into another terminal:
   export RENCLAVE_TOKEN=\$(docker exec $HOSTNAME cat /etc/renclave/token)
-  curl --oauth2-bearer "\$RENCLAVE_TOKEN" ${2:-$phrase}
+  echo "oauth2-bearer=\$RENCLAVE_TOKEN" | curl --config - ${2:-$phrase}
 END
 fi
 scripts=$(dirname "$0")

@@ -5,7 +5,9 @@
 # signer has the caller's key. Replace both images, and create the secret:
 #
 #   kubectl create secret generic payouts-signer --from-file=payouts.pem --from-file=hot.wallet \
-#       --from-file=quorum=treasury.quorum --from-file=gateway-token --from-literal=node=https://…
+#       --from-file=quorum=treasury.quorum --from-file=gateway-token --from-file=node
+#
+# The file node has the node's URL, without a trailing newline.
 #
 # The signer's journal is on a claim of its own. It survives the container, the pod and the Deployment, but not
 # "kubectl delete -f" of this file, which deletes the claim too.

@@ -28,7 +28,7 @@ class Responders(Readers):
 
     def __init__(self, team, node):
         super().__init__(team.folder, ["operating/incident"])
-        self.team, self.placeholders = team, {"COLD": COLD, "NODE": node.url}
+        self.team, self.placeholders = team, {"COLD": COLD, "=URL": f"={node.url}"}
         self.type("alice", "renclave status --words")
         for name in "payouts", "rescue":
             (self.home(name) / f"{name}.invitation").write_text(json.dumps(team.invitation(name)))
@@ -74,7 +74,7 @@ def people(team, node, monkeypatch):
 
 
 def test_coins_and_tokens_reach_the_cold_address_and_the_old_rules_never_resume(people, team, node):
-    people.type("payouts", "renclave send 19000 USDC --to Northwind --id paid --wallet hot --node NODE")
+    people.type("payouts", "RENCLAVE_NODE=URL renclave send 19000 USDC --to Northwind --id paid --wallet hot")
     kept, later = (people.sign("payouts", dollar_payment(NORTHWIND, 400, nonce))["signed_transaction"]
                    for nonce in (2, 4))
     waiting, approved = (dollar_payment(NORTHWIND, dollars, 2) for dollars in (5000, 6000))
