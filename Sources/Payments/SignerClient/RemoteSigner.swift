@@ -83,12 +83,32 @@ package struct RemoteSigner: PaymentService {
 
     package func balances() async throws -> BalanceList { try await send(.balances) }
 
+    /// When its copy of the audit log last had the latest entry, in milliseconds since 1970.
+    package func timeOfLogCopy() async throws(CommandFailure) -> Int64 {
+        let reply = try await reply(to: JSONRequest(address.path + SignerCall.metrics.path()), within: .seconds(10))
+        guard reply.status == 200 else {
+            throw .failed(
+                "The signer responded to a request for its metrics with status \(reply.status).",
+                hint: "Check the signer's URL and token.")
+        }
+        let start = "renclave_signer_audit_copy_timestamp_seconds "
+        let lines = String(decoding: reply.body, as: UTF8.self).split(separator: "\n")
+        guard let line = lines.first(where: { $0.hasPrefix(start) }), let seconds = UInt32(line.dropFirst(start.count))
+        else {
+            throw .failed(
+                "The signer hasn't completed a copy of the audit log since it started.",
+                hint: "Check its log, its release, and that RENCLAVE_SIGNER_COPY isn't none.")
+        }
+        return Int64(seconds) * 1000
+    }
+
     private func send<Response: APIObject>(
         _ call: SignerCall, _ body: (any APIObject)? = nil, about parameter: String = "", query: String? = nil
     ) async throws -> Response {
         let path = call.path(with: parameter) + (query.map { "?\($0)" } ?? "")
         let posted = call.declaration.method == .post ? body?.written ?? .object([]) : nil
-        let reply = try await reply(to: JSONRequest(address.path + path, posting: posted?.bytes))
+        let reply = try await reply(
+            to: JSONRequest(address.path + path, posting: posted?.bytes), within: Self.timeLimit)
         if reply.status == 200 {
             guard let response = try? Response(response: reply.body) else { throw CommandFailure.unexpectedAnswer }
             return response
@@ -106,11 +126,11 @@ package struct RemoteSigner: PaymentService {
         throw refusal
     }
 
-    private func reply(to request: JSONRequest) async throws(CommandFailure) -> HTTPReply {
+    private func reply(to request: JSONRequest, within limit: Duration) async throws(CommandFailure) -> HTTPReply {
         var request = request
         if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
         do {
-            return try await http.send(request, to: address.origin, tls: tls, within: Self.timeLimit)
+            return try await http.send(request, to: address.origin, tls: tls, within: limit)
         } catch {
             let cause = error is TimeLimitExceeded ? "the request timed out" : address.cause(of: error)
             let trust = address.isEncrypted ? " To trust a private CA, set \(Self.authorityVariable)." : ""

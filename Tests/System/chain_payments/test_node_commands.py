@@ -32,6 +32,9 @@ def test_doctor_accepts_healthy_nodes_and_names_the_setting_that_an_unfit_one_ne
     nodes = f"--node {payer.node.url}/KEY --node solana={solana.node.url}/KEY --node tron={tron.node.url}/KEY"
     page = run(payer, f"doctor {nodes} --node-rate 500 --node-rate tron=99.5").stdout
     assert page.count("methods can be read") == 3 and "KEY" not in page and not solana.node.offered
+    named = payer.office.trial.run(payer.gateway.url, f"RENCLAVE_NODE=tron={tron.node.url} renclave doctor --nodes")
+    assert named.stdout.count("methods can be read") == 1
+    assert "Set RENCLAVE_NODE" in run(payer, "doctor --nodes", 2).stderr
     assert examine(payer, tron, code=0)["history"]["result"] == "ok"
 
     tron.node.has_history = tron.node.supports_constant = False

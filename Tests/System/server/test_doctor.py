@@ -10,6 +10,7 @@ import contextlib
 import ctypes
 import datetime
 import json
+import re
 import struct
 import subprocess
 import time
@@ -17,7 +18,7 @@ import time
 import pytest
 from budget_trial import ASSETS, DAILY, PAYOUTS
 from calls import LARGE, SMALL
-from instances import ask, wait_until
+from instances import ROOT, ask, wait_until
 from invited import Invited, invitation, protect
 from json_servers import HostileGateway, JSONServer
 from member_keys import member_signature
@@ -40,7 +41,8 @@ class Report:
         assert ran.stdout, ran.stderr
         report = json.loads(ran.stdout)
         self.checks = {check["name"]: check for check in report["checks"]}
-        assert ran.returncode == bool(self.points("failure"))
+        unverified = self.points("unchecked") & {"level", "rules", "limits"}
+        assert ran.returncode == bool(self.points("failure") or unverified)
         assert report["fit"] is (False if self.points("failure") else None if self.points("unchecked") else True)
         for check in report["checks"]:
             assert (check["cure"] is None) == (check["result"] in ("ok", "not_applicable")), check
@@ -131,6 +133,8 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
     assert "Ready for real money" not in page
     assert files() == before
     Report(user, RENCLAVE_TOKEN="i0-monitor").says("level", "unchecked", "role").says("limits", "ok")
+    assert "NOT VERIFIED for real money: level." in user.run("doctor", code=1, RENCLAVE_TOKEN="i0-monitor").stderr
+    user.run("doctor", "--allow-unverified", RENCLAVE_TOKEN="i0-monitor")
     Report(user, RENCLAVE_TOKEN="i0-seed").says("limits", "ok")
     Report(user, RENCLAVE_TOKEN="revoked").says("ready", "failure", "doesn't recognize this access token")
     assert "Ready for real money" in put_on_server(user, first, {}).run("doctor").stdout
@@ -161,6 +165,19 @@ def test_a_trial_is_unfit_and_nothing_is_ok_without_a_gateway(user, trial):
         assert "installation" not in json.loads(ask(bare.port, "GET", "/info")[2])
     report = Report(user, "--url", bare.url).says("ready", "failure", "cannot be reached")
     assert report.points("unchecked") == set(report.checks) - {"ready"}
+
+
+def test_the_settings_of_the_nitro_guide_fail_nothing_but_the_level_that_needs_aws(user, members, instance, folder):
+    assert "renclave/make-token" in (ROOT / "docs/operating/nitro.md").read_text()
+    parent = folder / "parent"
+    subprocess.run([ROOT / "packaging/systemd/make-token"], env={"DESTDIR": parent, "PATH": "/usr/bin"}, check=True)
+    (parent / "var/log/renclave").mkdir(parents=True)
+    files = ROOT / "packaging/renclave.conf", parent / "etc/renclave/lock.conf"
+    settings = re.findall(r"(?m)^(\w+)=(.*)", "".join(file.read_text() for file in files))
+    members.load(instance, SMALL | {"max_value": "0"})
+    instance.restart("gateway", **{name: re.sub("^/", f"{parent}/", value) for name, value in settings})
+    report = Report(user, "--url", instance.url, RENCLAVE_TOKEN_FILE=parent / "etc/renclave/token")
+    assert report.points("failure") == {"level"} and report.points("ok") >= {"ready", "tls", "tokens", "audit"}
 
 
 def test_a_gateway_cannot_make_a_trial_look_like_production(user, server, instance, stack):

@@ -22,17 +22,23 @@ def pay(team, name, dollars, *options, **variables):
 
 def pay_through_a_signer(team, node, name, dollars):
     """It has no option and no variable for its copy. Return the copy's folder, once that has the payment."""
+    def ask(url):
+        return " ".join(team.run("alice", "doctor", code=None, RENCLAVE_SIGNER=url).split())
+
     home = team.people["payouts"].home
     with subprocess.Popen([find_executables() / "renclave", "signer", "hot", "--node", node.url, "--listen",
                            "127.0.0.1:0"], cwd=home, env=MEMBER_ENVIRONMENT | {"HOME": home}, text=True,
                           stdout=subprocess.PIPE) as signer:
         try:
-            pay(team, name, dollars, RENCLAVE_SIGNER=signer.stdout.readline().strip())
+            url = signer.stdout.readline().strip()
+            pay(team, name, dollars, RENCLAVE_SIGNER=url)
             copy, = home.glob(".local/state/renclave/signer/audit-*")
             wait_until("the copy has the payment and the rules", lambda: any(copy.glob("records/*.rules")) and any(
                 f'"payment_id":"{name}"' in file.read_text() for file in copy.glob("*.jsonl")), 0.1)
+            wait_until("a member's doctor learns of it", lambda: "reports a copy of the log up to" in ask(url), 0.1)
         finally:
             signer.terminate()
+    assert "cannot be reached" in ask(url)
     return copy
 
 

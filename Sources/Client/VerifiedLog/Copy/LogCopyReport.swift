@@ -8,8 +8,8 @@ import TextFormats
 
 /// Which period a ``LogCopy`` covers, according to the edges of its files. It verifies and changes nothing.
 package struct LogCopyReport: Sendable {
-    /// An idle signer reads the log every two minutes.
-    private static let longestSilence: Int64 = 600_000
+    /// After this many milliseconds, a copy is behind. An idle signer reads the log every two minutes.
+    package static let longestSilence: Int64 = 600_000
 
     /// From this time on, it lacks no entry. In milliseconds since 1970.
     package let completeSince: Int64

@@ -73,6 +73,11 @@ final class LogCopier: Sendable {
     func finish(_ writer: LogCopyWriter, after reading: LogReading?) {
         if let reading, let position = reading.position {
             writer.markAsCurrent(at: clock.now, continuingFrom: reading.isWhole ? LogPosition(position) : nil)
+            if writer.failure == nil {
+                monitor.set(
+                    "renclave_signer_audit_copy_timestamp_seconds", to: clock.now.milliseconds / 1000,
+                    help: "When the signer's copy of the audit log last had the latest entry.")
+            }
         }
         writer.close()
         let (failure, hasMetChange) = (writer.failure?.sentence, writer.hasMetChange)

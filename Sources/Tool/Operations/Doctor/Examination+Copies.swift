@@ -36,6 +36,23 @@ extension Examination {
         return Finding.warning("\(behind.sentence) \(cause)", cure: cure).mentioning(rest).reported(others.isReported)
     }
 
+    /// - Parameter namedCopy: up to when the signer in `RENCLAVE_SIGNER` has the log; nil if none is named.
+    func adding(_ namedCopy: Result<Int64, CommandFailure>?, to others: Finding) -> Finding {
+        guard let namedCopy else { return others }
+        let cure = "Check the signer's log."
+        let problem: Finding
+        switch namedCopy {
+        case .failure(let cause):
+            problem = .warning(cause.sentence, cure: cause.hint ?? cure)
+        case .success(let time):
+            let text =
+                "The signer in RENCLAVE_SIGNER reports a copy of the log up to \(Moment(milliseconds: time).text)."
+            if session.clock().milliseconds - time < LogCopyReport.longestSilence { return others.mentioning([text]) }
+            problem = .warning("\(text) That is more than ten minutes ago.", cure: cure)
+        }
+        return problem.mentioning([others.text]).reported(others.isReported)
+    }
+
     private func copies(_ setup: GatewaySetup, hasSignersCopy: Bool) async -> Finding {
         var singles: [String] = []
         let runs = try? await client.runs(of: manifest?.quorumKey).count
@@ -43,7 +60,7 @@ extension Examination {
         if setup.copiedPeers == 0, !hasSignersCopy {
             singles.append(
                 "This gateway doesn't share audit logs with any peer, so only a signer on another machine has a second "
-                    + "copy of its log. Run renclave doctor there.")
+                    + "copy of its log. To check that copy, run renclave doctor there, or with RENCLAVE_SIGNER.")
         } else if let runs, let copied = setup.copiedPeers, copied < runs - 1 {
             singles.append("This gateway has current copies of only \(copied) of its \(runs - 1) peers' audit logs.")
         }

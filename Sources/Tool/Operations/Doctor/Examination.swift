@@ -37,9 +37,11 @@ package struct Examination {
 
     /// One finding for each point, always in the same order.
     ///
-    /// - Parameter isLocal: whether the user says that the enclave runs on this machine.
+    /// - Parameters:
+    ///   - isLocal: whether the user says that the enclave runs on this machine.
+    ///   - namedCopy: up to when the signer that the user has named has the audit log, in milliseconds since 1970.
     package func findings(
-        accepting accepted: some AttestationChoices, isLocal: Bool
+        accepting accepted: some AttestationChoices, isLocal: Bool, namedCopy: Result<Int64, CommandFailure>?
     ) async -> [(point: String, finding: Finding)] {
         let responds = (try? status.get()) != nil
         let setup = responds ? await GatewaySetup.ask(client, in: session) : nil
@@ -49,7 +51,7 @@ package struct Examination {
         let tokens = responds ? await tokens(setup) : .noResponse
         let (rules, limits) = await rulesAndLimits()
         let grant = await grant()
-        let copies = await copies(setup, otherwise: unknown, isOnServer: server != nil)
+        let copies = adding(namedCopy, to: await self.copies(setup, otherwise: unknown, isOnServer: server != nil))
         return [
             ("ready", readiness(server)), ("level", level),
             ("tpm", onServer(server?.tpm(unlocksItself: enclave?.machine?.autoUnlock == true))),

@@ -21,14 +21,14 @@ struct DoctorCommand: ToolCommand {
         discussion: """
             Prints one line for each check, with a fix if it needs one. Run it as root on the server to also check the \
             TPM and swap. With a quorum file, it verifies the level and checks the drills. The command contacts one \
-            gateway and changes nothing.
+            gateway, and the signer in RENCLAVE_SIGNER if that is set. It changes nothing.
 
-            With --node, it checks those nodes instead: their network, freshness, finality and history, and the \
-            methods that the signer reads. That requires no gateway, and sends no transaction. RENCLAVE_NODE is ignored.
+            With --nodes or --node, it checks nodes instead: their network, freshness, finality and history, and the \
+            methods that the signer reads. That requires no gateway, and sends no transaction.
 
-            The exit status is 1 if a check fails. Warnings and skipped checks don't affect it.
+            The exit status is 1 if a check fails, or if the level, the rules or their limits can't be checked.
             """,
-        examples: ["sudo renclave doctor --quorum treasury.quorum", "renclave doctor --node tron=URL"]
+        examples: ["sudo renclave doctor --quorum treasury.quorum", "renclave doctor --nodes"]
     )
 
     @OptionGroup var own: QuorumOptions
@@ -37,10 +37,16 @@ struct DoctorCommand: ToolCommand {
     @Flag(help: "Check this machine's swap and clock, because the enclave runs in a container here.")
     var local = false
 
+    @Flag(help: "Check the nodes in RENCLAVE_NODE instead of a gateway.")
+    var nodes = false
+
+    @Flag(help: "Exit with status 0 even if the level, the rules or their limits can't be checked.")
+    var allowUnverified = false
+
     @Flag(
         help: ArgumentHelp(
             "Print one JSON object: url, fit, and checks, each with name, result, finding, cure, reported. "
-                + "With --node: fit, and nodes, each with those fields and chain."))
+                + "For nodes: fit, and nodes, each with those fields and chain."))
     var json = false
 
     @OptionGroup var gateway: GatewayOptions
@@ -48,17 +54,23 @@ struct DoctorCommand: ToolCommand {
 
     private typealias Findings = [(point: String, finding: Finding)]
 
+    /// Without these, nothing shows that the key is protected and its payments are limited. Other checks depend on
+    /// where the command runs, so a sound installation can leave them unchecked.
+    private static let essentialPoints: Set<String> = ["level", "rules", "limits"]
+
+    private var checksNodes: Bool { nodes || node.namesNode }
+
     func validate() throws {
-        guard node.namesNode || !node.describesNode else {
-            throw ValidationError("--node-header-file, --node-rate and --chain-id require --node.")
+        guard checksNodes || !node.describesNode else {
+            throw ValidationError("--node-header-file, --node-rate and --chain-id require --node or --nodes.")
         }
-        guard !node.namesNode || !local && own.quorum == nil && gateway.url == nil else {
-            throw ValidationError("--node checks only nodes. Use --url, --quorum and --local in a separate run.")
+        guard !checksNodes || !local && own.quorum == nil && gateway.url == nil else {
+            throw ValidationError("This checks only nodes. Use --url, --quorum and --local in a separate run.")
         }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        if node.namesNode { return try await examineNodes(in: session) }
+        if checksNodes { return try await examineNodes(in: session) }
         let address = try gateway.address(in: session)
         // Without the session, the file leaves no record.
         var quorum = try own.bytes(in: session).map { try QuorumFile($0) }
@@ -70,21 +82,31 @@ struct DoctorCommand: ToolCommand {
             }
             quorum = following.file
         }
+        let namedCopy = await session.timeOfNamedSignersCopy()
         let findings = try await GatewayClient.withClients(of: [address], in: session) { clients in
             try await Examination(of: clients[0], under: quorum, in: session)
-                .findings(accepting: accepted, isLocal: local)
+                .findings(accepting: accepted, isLocal: local, namedCopy: namedCopy)
         }
         if json {
             try session.output.json(Self.json(of: findings, at: address.text).line)
         } else {
             try session.output.lines(Self.page(of: findings))
         }
-        return Self.points(.failure, in: findings) == nil ? .done : .failed
+        guard Self.points(.failure, in: findings) == nil else { return .failed }
+        let essential = findings.filter { Self.essentialPoints.contains($0.point) }
+        guard !allowUnverified, let unverified = Self.points(.unchecked, in: essential) else { return .done }
+        session.output.remark(
+            "NOT VERIFIED for real money: \(unverified). Follow the fix for each, or add --allow-unverified.")
+        return .failed
     }
 
     private func examineNodes(in session: CommandSession) async throws -> CommandStatus {
+        let chains = try node.readers(in: session)
+        guard !chains.isEmpty else {
+            throw CommandFailure.misuse("There are no nodes to check.", hint: "Set RENCLAVE_NODE to CHAIN=URL.")
+        }
         var reports: [NodeReport] = []
-        for chain in try node.readers(in: session) { reports += await chain.reports() }
+        for chain in chains { reports += await chain.reports() }
         let all = reports.flatMap(\.findings)
         if json {
             let nodes = reports.map { report in
