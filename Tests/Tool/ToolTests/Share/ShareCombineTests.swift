@@ -44,7 +44,7 @@ struct ShareCombineTests {
     )
     func combined(shares: [String]) async throws {
         for target in [byKey, byGenesis] {
-            let run = await run(shares, target + ["--force"])
+            let run = await run(shares, target + ["--force", "--no-passphrase"])
             #expect(run.status == .done)
             let text = try folder.text("quorum.secret")
             #expect(text.utf8.count == 65)
@@ -61,7 +61,7 @@ struct ShareCombineTests {
         for (index, share) in vectors.plainShares.enumerated() { try folder.write(share, "\(index + 1).share") }
         for output in [vectors.current, vectors.legacy] {
             try folder.write(try #require(Hex.decode(output.borsh)), "genesis.json")
-            let run = await run(["1.share", "2.share"], byGenesis + ["--force"])
+            let run = await run(["1.share", "2.share"], byGenesis + ["--force", "--no-passphrase"])
             #expect(run.status == .done)
             #expect(try folder.text("quorum.secret") == vectors.quorumMasterSeed + "\n")
         }
@@ -69,7 +69,7 @@ struct ShareCombineTests {
 
     @Test("--json prints the path of the file, the public key and its fingerprint")
     func json() async throws {
-        let run = await run(["1.share", "2.share"], byKey + ["--json"])
+        let run = await run(["1.share", "2.share"], byKey + ["--json", "--no-passphrase"])
         #expect(
             try JSONValue(parsing: Array(run.output.utf8))
                 == .fields([
@@ -90,6 +90,14 @@ struct ShareCombineTests {
         #expect(isEncrypted)
         let pair = try EncryptedKeyFile.open(text.span, passphrase: Array("pass".utf8).span)
         #expect(pair.publicKey == quorum.genesis.manifest.quorumKey)
+    }
+
+    @Test("without a terminal, no key is written unless a passphrase is given or refused")
+    func noPassphrase() async {
+        let run = await run(["1.share", "2.share"], byKey)
+        #expect(run.status == .misuse)
+        #expect(run.errors.contains("Add --passphrase-file FILE, or --no-passphrase"))
+        expectNothingWritten()
     }
 
     @Test("a wrong share is refused, and identified if the genesis is given")
@@ -167,7 +175,8 @@ struct ShareCombineTests {
     @Test("a missing output directory is an error")
     func unwritable() async throws {
         let arguments = ["share", "combine", "--share", path("1.share"), "--share", path("2.share")]
-        let run = await RecordedSession.run(arguments + byKey + ["--output", path("missing/quorum.secret")])
+        let output = ["--output", path("missing/quorum.secret"), "--no-passphrase"]
+        let run = await RecordedSession.run(arguments + byKey + output)
         #expect(run.status == .failed)
         #expect(run.errors.hasSuffix("cannot be written: No such file or directory.\n"))
     }

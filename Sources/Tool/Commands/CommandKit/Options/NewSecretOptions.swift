@@ -30,6 +30,13 @@ package struct NewSecretOptions: ParsableArguments {
         }
     }
 
+    /// Refuses a passphrase beside a command's `--no-passphrase`.
+    package func validate(refusingPassphrase isRefused: Bool) throws {
+        guard !isRefused || passphraseFile == nil && !passphrasePrompt else {
+            throw ValidationError("--no-passphrase can't be combined with --passphrase-file or --passphrase-prompt.")
+        }
+    }
+
     /// Fails early if a passphrase must be asked for but there is no terminal.
     package func demandTerminal(in session: CommandSession) throws(CommandFailure) {
         if passphrasePrompt { try NewPassphrase.demandTerminal(in: session) }
@@ -40,7 +47,7 @@ package struct NewSecretOptions: ParsableArguments {
         try Self.passphrase(file: passphraseFile, prompt: passphrasePrompt, in: session)
     }
 
-    /// The passphrase for a member's key. Without a file, it needs a terminal, unless the member refuses it.
+    /// The passphrase for a key that a member saves. Without a file, it needs a terminal, unless it's refused.
     package static func memberPassphrase(
         file: String?, isRefused: Bool, in session: CommandSession
     ) throws(CommandFailure) -> SecretBytes? {

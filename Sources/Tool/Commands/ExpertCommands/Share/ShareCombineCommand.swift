@@ -17,7 +17,8 @@ struct ShareCombineCommand: ToolCommand {
         discussion: """
             Use this for disaster recovery, on an offline machine. Anyone who has the output file has the quorum key. \
             The file is written only if the shares produce exactly the expected key. With --genesis, an error also \
-            identifies which share is wrong.
+            identifies which share is wrong. The command asks for a passphrase for the file, so a script needs \
+            --passphrase-file or --no-passphrase.
             """
     )
 
@@ -43,6 +44,9 @@ struct ShareCombineCommand: ToolCommand {
 
     @OptionGroup var writing: NewSecretOptions
 
+    @Flag(help: "Save the quorum key without a passphrase, in a format that QuorumOS can read.")
+    var noPassphrase = false
+
     @Flag(help: "Print one JSON object: secret_file, public_key, fingerprint.")
     var json = false
 
@@ -59,6 +63,7 @@ struct ShareCombineCommand: ToolCommand {
         guard (2...ShareCollection.maximumCount).contains(share.count) else {
             throw ValidationError("Specify between 2 and \(ShareCollection.maximumCount) shares.")
         }
+        try writing.validate(refusingPassphrase: noPassphrase)
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -69,7 +74,8 @@ struct ShareCombineCommand: ToolCommand {
         let shares = try GivenShares(reading: share, in: session)
         if let record = target.record { try shares.check(against: record) }
         let pair = try shares.key(expecting: target.key)
-        let passphrase = try writing.passphrase(in: session)
+        let passphrase = try NewSecretOptions.memberPassphrase(
+            file: writing.passphraseFile, isRefused: noPassphrase, in: session)
         try KeyFile.text(of: pair, passphrase: passphrase).withBytes { text throws(CommandFailure) in
             try FileBatch.write(text, to: output, mode: 0o600, force: writing.force, remarkingOn: session.output)
         }

@@ -47,9 +47,7 @@ struct KeyGenerateCommand: ToolCommand {
             throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         guard KeyName(name) != nil else { throw ValidationError("The name \(KeyName.rule).") }
-        guard !noPassphrase || writing.passphraseFile == nil && !writing.passphrasePrompt else {
-            throw ValidationError("--no-passphrase can't be combined with --passphrase-file or --passphrase-prompt.")
-        }
+        try writing.validate(refusingPassphrase: noPassphrase)
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
