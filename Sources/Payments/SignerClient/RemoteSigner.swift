@@ -29,6 +29,7 @@ package struct RemoteSigner: PaymentService {
     /// - Parameter source: where the URL is from, for the error.
     package init(url: String, from source: String, in session: any ToolSession) throws(CommandFailure) {
         guard let address = GatewayAddress(url) else { throw .misuse("\(source) \(GatewayAddress.rule).") }
+        try address.requireEncryption(of: "the signer's token", in: session)
         self.address = address
         if let text = session.environment("RENCLAVE_SIGNER_TOKEN"), !text.isEmpty {
             token = SavedText.word(in: Array(text.utf8))
@@ -47,9 +48,6 @@ package struct RemoteSigner: PaymentService {
         }
         tls = configuration
     }
-
-    /// Whether the token would cross a network unencrypted.
-    package var isExposed: Bool { !address.isEncrypted && !address.isLoopback }
 
     package func pay(_ order: PaymentOrder) async throws -> ReportedPayment { try await send(.pay, order) }
 

@@ -65,7 +65,8 @@ def test_the_pods_of_the_chart(folder, stack):
     wait_until("the first one answers", pods[0].information, 0.1)
 
     def run(place, command):
-        words = [*cluster.node.launcher, "env", f"RENCLAVE_TOKEN={cluster.tokens['operator']}", "bash", "-ec", command]
+        words = [*cluster.node.launcher, "env", f"RENCLAVE_TOKEN={cluster.tokens['operator']}", "RENCLAVE_ALLOW_HTTP=1",
+                 "bash", "-ec", command]
         return trial.run(f"http://{address(place)}:3000", shlex.join(words)).stdout
 
     def replace(place):

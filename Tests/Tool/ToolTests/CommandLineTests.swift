@@ -93,24 +93,41 @@ struct CommandLineTests {
         #expect(!(option.errors + variable.errors).contains("hunter2"))
     }
 
-    @Test("there is a warning before a secret is sent unencrypted to another machine")
-    func warning() throws {
+    @Test("a secret goes unencrypted to another machine only if a variable allows it")
+    func plainHTTP() throws {
+        let warned = Warned()
         let gateway = try GatewayOptions.parse(["--url", "http://10.0.0.1:3000"])
-        #expect(
-            try warnings(gateway) == """
-                Warning: http://10.0.0.1:3000 is not encrypted: others on the network can read the words. Use https.
-
-                """
-        )
-        #expect(try warnings(GatewayOptions.parse(["--url", "https://10.0.0.1:3000"])).isEmpty)
-        #expect(try warnings(GatewayOptions.parse(["--url", "http://localhost:3000"])).isEmpty)
-        #expect(try warnings(GatewayOptions.parse([])).isEmpty)
+        let refusal = CommandFailure.misuse(
+            "The connection to 10.0.0.1 isn't encrypted, so others on the network could read the words.",
+            hint: "Use https. If you trust everyone on that network, set RENCLAVE_ALLOW_HTTP=1.")
+        #expect(throws: refusal) { try gateway.address(sending: "the words", in: session(warned)) }
+        _ = try gateway.address(sending: "the words", in: session(warned, ["RENCLAVE_ALLOW_HTTP": "1"]))
+        for url in ["https://10.0.0.1:3000", "http://localhost:3000"] {
+            _ = try GatewayOptions.parse(["--url", url]).address(sending: "the words", in: session(warned))
+        }
+        #expect(warned.text.isEmpty)
     }
 
-    private func warnings(_ gateway: GatewayOptions) throws -> String {
+    @Test("the refusal of plain HTTP doesn't show a token in the URL")
+    func tokenInURL() throws {
+        let address = try #require(GatewayAddress("http://10.0.0.1:8550/hunter2/"))
+        let refusal = CommandFailure.misuse(
+            "The connection to 10.0.0.1 isn't encrypted, so others on the network could read the token.",
+            hint: "Use https. If you trust everyone on that network, set RENCLAVE_ALLOW_HTTP=1.")
+        #expect(throws: refusal) { try address.requireEncryption(of: "the token", in: session(Warned())) }
+    }
+
+    @Test("a signer that reaches its gateway over plain HTTP keeps running, with a warning")
+    func plainHTTPOfSigner() throws {
         let warned = Warned()
-        let session = CommandSession(
-            environment: { _ in nil },
+        let gateway = try GatewayOptions.parse(["--url", "http://10.0.0.1:3000"])
+        _ = try gateway.address(sending: "the words", in: gateway.toleratingPlainHTTP(in: session(warned)))
+        #expect(warned.text.hasPrefix("Warning: http://10.0.0.1:3000 is not encrypted"))
+    }
+
+    private func session(_ warned: Warned, _ environment: [String: String] = [:]) -> CommandSession {
+        CommandSession(
+            environment: { environment[$0] },
             input: RecordedSession.Input(),
             output: CommandOutput(
                 isTerminal: false,
@@ -119,8 +136,6 @@ struct CommandLineTests {
             ),
             timeLimit: .seconds(1)
         )
-        _ = try gateway.address(sending: "the words", in: session)
-        return warned.text
     }
 }
 

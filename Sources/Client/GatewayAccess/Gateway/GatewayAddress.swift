@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import HTTPClient
+package import Session
 import URLText
 
 /// The gateway's address: `http` or `https`, a host, and optionally a port and a path prefix.
@@ -10,6 +11,8 @@ import URLText
 package struct GatewayAddress: Sendable, Equatable {
     /// The environment variable with the address.
     package static let variable = "RENCLAVE_URL"
+    /// The environment variable that, if it's `1`, lets secrets go to another machine over plain HTTP.
+    package static let plainHTTPVariable = "RENCLAVE_ALLOW_HTTP"
     /// The address without a slash at its end. It is ASCII without double quotes, backslashes or white space.
     package let text: String
     /// The host in lower case; an IPv6 address has no brackets.
@@ -61,6 +64,20 @@ package struct GatewayAddress: Sendable, Equatable {
         if host == "localhost" || host.hasSuffix(".localhost") || host == "::1" { return true }
         let octets = host.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
         return octets.count == 4 && octets.allSatisfy { $0 != nil } && octets.first == 127
+    }
+
+    /// Whether others on the network can read what is sent to this address.
+    package var isExposed: Bool { !isEncrypted && !isLoopback }
+
+    /// Refuses to send secrets unencrypted to another machine, unless ``plainHTTPVariable`` allows it.
+    ///
+    /// - Parameter secrets: What would be sent, such as "the words".
+    /// - Throws: A misuse that names only the host, because a signer's path is its token.
+    package func requireEncryption(of secrets: String, in session: any ToolSession) throws(CommandFailure) {
+        guard isExposed, session.environment(Self.plainHTTPVariable) != "1" else { return }
+        throw .misuse(
+            "The connection to \(host) isn't encrypted, so others on the network could read \(secrets).",
+            hint: "Use https. If you trust everyone on that network, set \(Self.plainHTTPVariable)=1.")
     }
 
     private static func hasValidHost(_ url: WebURL) -> Bool {

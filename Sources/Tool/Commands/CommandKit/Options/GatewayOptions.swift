@@ -40,17 +40,30 @@ package struct GatewayOptions: ParsableArguments {
         return address
     }
 
-    /// The same address, after a warning if secrets would be sent unencrypted over a network.
+    /// The same address, unless secrets would be sent unencrypted over a network.
     ///
     /// - Parameter secrets: What is sent, such as "the words".
     package func address(sending secrets: String, in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
         let address = try address(in: session)
-        if !address.isEncrypted, !address.isLoopback {
-            session.output.remark(
-                "Warning: \(address.text) is not encrypted: others on the network can read \(secrets). Use https."
-            )
-        }
+        try address.requireEncryption(of: secrets, in: session)
         return address
+    }
+
+    /// The session for a signer, which only warns about plain HTTP: a refusal would stop the payments of an
+    /// installation that reaches its gateway over a container network.
+    package func toleratingPlainHTTP(in session: CommandSession) -> CommandSession {
+        let variable = GatewayAddress.plainHTTPVariable
+        guard let address = try? address(in: session), address.isExposed, session.environment(variable) != "1" else {
+            return session
+        }
+        session.output.remark(
+            "Warning: \(address.text) is not encrypted: others on the network can read wallets and passphrases. "
+                + "Use https.")
+        let environment = session.environment
+        return CommandSession(
+            environment: { name in name == variable ? "1" : environment(name) }, input: session.input,
+            output: session.output, timeLimit: session.timeLimit, clock: session.clock, tap: session.tap,
+            pins: session.pins)
     }
 
     /// Creates it without values, as the parser requires.

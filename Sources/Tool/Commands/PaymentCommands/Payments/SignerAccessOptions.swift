@@ -158,7 +158,6 @@ struct SignerURLOptions: ParsableArguments {
             return nil
         }
         let signer = try RemoteSigner(url: url, from: signer == nil ? Self.variable : "--signer", in: session)
-        if signer.isExposed { session.output.remark("Warning: Others on the network can read the signer's token.") }
         return SignerClient(signer, patience: patience ?? session.patience(.standstill))
     }
 }

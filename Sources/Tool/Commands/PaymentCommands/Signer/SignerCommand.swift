@@ -102,7 +102,8 @@ struct SignerCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try await session.withSignerClock { try await serve(on: $0, in: session) }
+        let tolerant = access.gateway.toleratingPlainHTTP(in: session)
+        try await session.withSignerClock { try await serve(on: $0, in: tolerant) }
         return .done
     }
 
