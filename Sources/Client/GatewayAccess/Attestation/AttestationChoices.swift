@@ -32,7 +32,9 @@ extension AttestationChoices {
     /// The same policy as a verifier of enclaves; nil if none of the options is used.
     package func vouching(in session: any ToolSession) throws(CommandFailure) -> EnclaveVouching? {
         guard isGiven else { return nil }
-        return EnclaveVouching(policy: try read(in: session), clock: session.clock)
+        let vouching = EnclaveVouching(policy: try read(in: session), clock: session.clock)
+        try vouching.requireKnownProgram()
+        return vouching
     }
 
     private func rootCertificate(_ name: String, in session: any ToolSession) throws(CommandFailure) -> RootFingerprint

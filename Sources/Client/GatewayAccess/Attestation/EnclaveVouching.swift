@@ -29,6 +29,14 @@ package struct EnclaveVouching: Sendable {
         self.machines = machines
     }
 
+    /// Refuses to trust AWS's root without measurements: it vouches for any program that any AWS customer runs.
+    package func requireKnownProgram() throws(CommandFailure) {
+        guard policy.measurements.isEmpty, policy.roots.contains(.awsNitro) else { return }
+        throw .failed(
+            "Without measurements, AWS's root vouches for any program in any AWS account.",
+            hint: "Add --policy with the renclave.policy.json of a release that you've verified.")
+    }
+
     /// Verifies a document's format, signature and certificates, and compares it with the policy.
     ///
     /// - Parameters:

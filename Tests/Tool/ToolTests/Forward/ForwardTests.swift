@@ -128,10 +128,10 @@ struct ForwardTests {
 
     @Test("if the policy refuses the target's document, the source is not asked for the key")
     func refusedDocument() async throws {
-        let aws = try folder.write("{}", "aws.json")
+        let other = try folder.write(#"{"roots":["\#(String(repeating: "ab", count: 32))"]}"#, "other.json")
         let target = try StubEnclave.fresh(quorum)
         try await source.with([target]) { from, to, stubs in
-            let run = await run(from, to, ["--policy", aws])
+            let run = await run(from, to, ["--policy", other])
             #expect(run.status == .failed)
             #expect(run.errors.contains("Error: \(to[0]): The attestation document was rejected: "))
             #expect(!stubs[0].requests.contains { $0.path == "/enclave/export-key" })

@@ -81,6 +81,16 @@ struct AttestedGenesisTests {
         #expect(!approval.errors.contains("Warning: The program running in that enclave"))
     }
 
+    @Test("a policy that trusts AWS's root without measurements is refused")
+    func anyProgram() async throws {
+        try folder.write("{}", "aws.json")
+        let (share, approval) = (await decrypt(policy: "aws.json"), await approve(policy: "aws.json"))
+        for run in [share, approval] {
+            #expect(run.status == .failed)
+            #expect(run.errors.contains("Error: Without measurements, AWS's root vouches for any program"))
+        }
+    }
+
     @Test("the answer to an attested genesis cannot hide a recovery key")
     func recoveryKey() async throws {
         let recovered = try TrialQuorum(recovery: true)
@@ -109,7 +119,7 @@ struct AttestedGenesisTests {
             #expect(run.output.isEmpty)
             #expect(run.errors.contains("Error: The genesis has no attestation document"))
         }
-        try folder.write("{}", "aws.json")
+        try folder.write("{" + TrialModule.policy.drop { $0 != "," }.dropFirst(), "aws.json")
         for run in [await decrypt(policy: "aws.json"), await approve(policy: "aws.json")] {
             #expect(run.status == .failed)
             #expect(run.output.isEmpty)

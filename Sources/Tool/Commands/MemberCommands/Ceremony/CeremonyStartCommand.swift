@@ -209,7 +209,9 @@ extension CeremonyStartCommand {
                         "To accept this risk, add --machine with the NAME.machine file from the server's administrator."
                 )
             }
-            return (try ReleaseTrust(of: root, accepted, in: session), standing.place.level)
+            let release = try ReleaseTrust(of: root, accepted, in: session)
+            try release.vouching.requireKnownProgram()
+            return (release, standing.place.level)
         }
         let server = try Machine.read(machine, in: session)
         let noServer = CommandFailure.failed(

@@ -30,6 +30,7 @@ struct QuorumApproval {
         let manifest = quorum.newest
         try quorum.requireLevel(of: manifest.checked)
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
+        try trust.vouching.requireKnownProgram()
         let before = quorum.pendingChange.flatMap { quorum.manifest(withHash: $0.change.before) }?.checked
         try nonces.requireOwnBranch(quorum, toApprove: true, in: session)
         _ = try nonces.memory(after: quorum, in: session)
