@@ -114,6 +114,32 @@ package enum MemberFiles {
         session.reporter.remark("Warning: Other users may have access to the \(content). Run chmod 600 on its file.")
     }
 
+    /// Refuses a member's unencrypted secret if every user of this machine can read it.
+    ///
+    /// Access that is limited to a group or by a private directory can be intended, so it only gets a warning.
+    package static func requirePrivate(
+        _ name: String, _ content: String, in session: any ToolSession
+    ) throws(CommandFailure) {
+        guard isStandardInput(name) || !isReadableByEveryone(name) else {
+            throw .failed(
+                "Every user of this machine can read the \(content), so it wasn't used.",
+                hint: "Run chmod 600 on its file. If someone may have copied it, tell the other members.")
+        }
+        warnIfOpenToOthers(name, content, in: session)
+    }
+
+    /// Whether it is a regular file that anyone may read, in directories that anyone may enter.
+    private static func isReadableByEveryone(_ path: String) -> Bool {
+        guard isRegular(path), let file = status(of: path), file.st_mode & 0o004 != 0 else { return false }
+        var folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "./"
+        while let directory = status(of: folder), directory.st_mode & 0o001 != 0 {
+            // Only the root is its own parent.
+            if isSame(folder, as: folder + "../") { return true }
+            folder += "../"
+        }
+        return false
+    }
+
     /// Whether it is a regular file on which the group or other users have any permission.
     package static func isOpenToOthers(_ path: String) -> Bool {
         guard let status = status(of: path), status.st_mode & S_IFMT == S_IFREG else { return false }

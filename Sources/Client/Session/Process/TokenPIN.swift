@@ -21,7 +21,7 @@ package final class TokenPIN: Sendable {
                 "The token \(token) requires a PIN, but there is no terminal to enter it in.",
                 hint: "Save the PIN in a file, and set \(Self.variable) to that file's path.")
         }
-        if let file { MemberFiles.warnIfOpenToOthers(file, "PIN", in: session) }
+        if let file { try MemberFiles.requirePrivate(file, "PIN", in: session) }
         guard file == nil || !isFinalTry else {
             throw .failed(
                 "One more wrong PIN will lock the token \(token), so the PIN in the file wasn't tried.",

@@ -15,15 +15,24 @@ package enum KeyFile {
     /// - Parameters:
     ///   - name: a path, or `-` for standard input.
     ///   - passphraseFile: the file with the passphrase. If nil, an encrypted key file asks for it at the terminal.
+    ///   - isBackup: whether the file may be on a disk that is read-only or has no permissions, such as a USB stick.
     package static func read(
         _ name: String,
         passphraseFile: String?,
+        isBackup: Bool = false,
         in session: any ToolSession
     ) throws(CommandFailure) -> MemberKey {
-        let text = try MemberFiles.readSecret(name, "secret key", in: session)
+        let text = try MemberFiles.readSecret(name, "secret key", warning: false, in: session)
         if let file = try text.withBytes(TokenKeyFile.read) {
             try file.requireChosenModule(in: session)
             return .token(try TokenKey(file, in: session))
+        }
+        let isEncrypted = text.withBytes { EncryptedKeyFile.isEncrypted($0) }
+        let isPublic = text.withBytes { PublicKeyFile.isOne($0) }
+        if isBackup || isEncrypted || isPublic {
+            MemberFiles.warnIfOpenToOthers(name, "secret key", in: session)
+        } else {
+            try MemberFiles.requirePrivate(name, "secret key", in: session)
         }
         return .file(try seed(in: text, passphraseFile: passphraseFile, in: session))
     }

@@ -40,7 +40,7 @@ package struct ShareInjectFiles: Sendable {
                 throw .failed(
                     "File \(index + 1) contains decrypted shares and exceeds the limit of \(SecretOrigin.limit) bytes.")
             }
-            if isPlain { MemberFiles.warnIfOpenToOthers(name, "share", in: session) }
+            if isPlain { try MemberFiles.requirePrivate(name, "share", in: session) }
             arePlain = arePlain || isPlain
             shares += found
         }

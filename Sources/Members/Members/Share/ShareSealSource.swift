@@ -53,7 +53,7 @@ package struct ShareSealSource: Sendable {
         if let envelope {
             share = try SealedShare(envelope: envelope, expectation: nil).open(with: pair)
         } else {
-            MemberFiles.warnIfOpenToOthers(name, "share", in: session)
+            try MemberFiles.requirePrivate(name, "share", in: session)
             share = try Self.plain(contents)
         }
         try check(share, expecting: answer, in: session)

@@ -54,8 +54,10 @@ final class TrialFolder: Sendable {
     }
 
     /// Makes a file readable for everyone.
-    func openToOthers(_ name: String) throws {
-        try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path(of: name))
+    func openToOthers(_ name: String) throws { try setPermissions(0o644, of: name) }
+
+    func setPermissions(_ mode: Int, of name: String) throws {
+        try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path(of: name))
     }
 
     func permissions(_ name: String) throws -> Int {

@@ -33,8 +33,9 @@ struct EarlierFormatTests {
     @Test("a share that was saved is the one that the member's key opens")
     func share() async throws {
         let folder = try TrialFolder()
+        let key = try folder.write(text("1/alice.secret"), "alice.secret")
         let run = await RecordedSession.run([
-            "share", "decrypt", "--key", file("1/alice.secret"), "--alias", "alice", "--genesis",
+            "share", "decrypt", "--key", key, "--alias", "alice", "--genesis",
             file("1/trial/genesis.json"), "--request", file("1/request.json"), "--output", folder.path(of: "share"),
         ])
         #expect(run.status == .done, "\(run.errors)")
@@ -74,10 +75,11 @@ struct EarlierFormatTests {
     @Test("a member's tool still knows the highest nonce that it approved")
     func nonces() async throws {
         let folder = try TrialFolder()
+        let key = try folder.write(text("1/carol.secret"), "carol.secret")
         for (nonce, status) in [(3, CommandStatus.done), (4, .failed)] {
             try folder.write(text("1/nonces.json").replacing(#""nonce":3"#, with: #""nonce":\#(nonce)"#), "nonces.json")
             let run = await RecordedSession.run([
-                "manifest", "approve", file("1/manifest.json"), "--key", file("1/carol.secret"), "--alias", "carol",
+                "manifest", "approve", file("1/manifest.json"), "--key", key, "--alias", "carol",
                 "--request", file("1/request.json"), "--yes", "--state", folder.path,
             ])
             #expect(run.status == status, "\(run.errors)")

@@ -171,11 +171,11 @@ struct ShareInjectTests {
         #expect(!run.errors.contains("winner"))
     }
 
-    @Test("there is a warning if other users can read a share file; the name of a missing one is not printed")
+    @Test("there is a warning if a group can read a share file; the name of a missing one is not printed")
     func warnings() async throws {
         let folder = try TrialFolder()
         let file = try folder.write(Self.plain, "alice.json")
-        try folder.openToOthers("alice.json")
+        try folder.setPermissions(0o640, of: "alice.json")
         try await StubGateway.with([Self.path: StubGateway.json(200, Self.partial)]) { _, url in
             let run = await RecordedSession.run(arguments([file, "--url", url]))
             #expect(run.status == .done)

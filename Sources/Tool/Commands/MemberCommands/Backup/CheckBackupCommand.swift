@@ -48,7 +48,7 @@ struct CheckBackupCommand: ToolCommand {
         await learnActiveRules(under: latest, in: session)
         let record = BackupRecord(for: latest ?? backup.quorum, in: session)
         for path in paths {
-            let key = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
+            let key = try KeyFile.read(path, passphraseFile: passphraseFile, isBackup: true, in: session)
             try session.output.lines(["The backup has \(record.check(backup, with: key, isCopy: true))."])
             if KeyFile.onToken(path, in: session) != nil {
                 session.output.remark("Note: Your key stays on its hardware token, so a recovery also needs the token.")

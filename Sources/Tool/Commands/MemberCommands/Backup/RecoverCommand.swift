@@ -122,7 +122,7 @@ struct RecoverCommand: ToolCommand {
 
     private func read(_ paths: [String], in session: CommandSession) throws(CommandFailure) -> [MemberKey] {
         try paths.map { (path) throws(CommandFailure) in
-            try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
+            try KeyFile.read(path, passphraseFile: passphraseFile, isBackup: true, in: session)
         }
     }
 
