@@ -34,7 +34,7 @@ hold_ceremony() {
 # The caller "payouts" may then pay 10 ETH a day from hot.wallet.
 load_rules() {
     run "a wallet is created" renclave wallet new hot.wallet
-    run "rules are written" renclave rules new --chain ethereum --daily 10 --wallet hot.wallet
+    run "rules are written" renclave rules new --chain ethereum --daily 10 --no-ceiling --wallet hot.wallet
     run "… with a recipient" renclave rules add recipient Shop "$(payment 1 | jq -r .to)"
     each_member "approves them" rules approve rules.json --yes
     run "they are loaded" renclave rules load rules.json

@@ -108,7 +108,7 @@ test_payments() {
     compared=(--words "$(shown Words)")
     run "… and creates a wallet" as payouts wallet new hot.wallet
     compared+=(--words "$(sed -n 's/.*read them these words: //p' "$folder/said")")
-    run "alice writes rules" as alice rules new --chain ethereum --daily 10 --wallet hot \
+    run "alice writes rules" as alice rules new --chain ethereum --daily 10 --no-ceiling --wallet hot \
         --to "Shop=$(payment 1 | jq -r .to)" "${compared[@]}"
     run "… and proposes them" as alice rules propose --approve
     run "bob approves them" as bob inbox approve "$(grep -m 1 -oE '\b[0-9a-f]{32}\b' "$folder/output")" --yes

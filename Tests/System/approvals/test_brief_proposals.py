@@ -23,7 +23,8 @@ def add_limit(person, caller, chain):
 
 def test_first_rules_with_three_limits_are_a_sentence_each_and_whole_on_request(board):
     alice, bob, _ = board.company.people
-    alice.run(None, "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--to", f"First={FIRST}")
+    alice.run(None, "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--no-ceiling",
+              "--to", f"First={FIRST}")
     add_limit(alice, "agent", "base")
     add_limit(alice, "payouts", "arbitrum")
     proposal = board.propose(alice, "--approve")

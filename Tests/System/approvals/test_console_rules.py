@@ -26,7 +26,7 @@ def company(share, ceremony, chromium):
         company.write("fay.json", chromium.register("fay"))
         company.wallet = company.members.caller(company.instance)
         company.run(url, f"""
-            renclave rules new --chain base --token USDC --daily 20000 --to Northwind={NORTHWIND}
+            renclave rules new --chain base --token USDC --daily 20000 --no-ceiling --to Northwind={NORTHWIND}
             renclave rules add wallet --name hot --type hot --data 1
             renclave rules add limit --caller agent --chain solana --token USDC --daily 100 --wallet hot --anyone
             renclave rules add limit --caller payouts --chain ethereum --daily 2 --wallet hot --anyone

@@ -35,6 +35,6 @@ def start_paying(team, *options):
     caller = join_caller(team, "alice")
     team.run("payouts", "wallet", "import", "hot.wallet", "--key-file", "-", "--chain", "ethereum", given=SECRET.hex())
     team.run("alice", "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 20000, "--wallet", "hot",
-             "--to", f"Northwind={NORTHWIND}", *words_option(caller, ETHEREUM.address), *options)
+             "--to", f"Northwind={NORTHWIND}", *words_option(caller, ETHEREUM.address), *(options or ["--no-ceiling"]))
     agree(team, "alice", "bob", "propose")
     return team

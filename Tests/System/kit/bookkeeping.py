@@ -22,7 +22,7 @@ class Business:
         fees = "" if has_default_fees else f"--daily-fees {10 * ledger.float}"
         self.run(f"""
             renclave wallet new hot.wallet
-            renclave rules new {ledger.terms} --daily 1000 --wallet hot.wallet
+            renclave rules new {ledger.terms} --daily 1000 --no-ceiling --wallet hot.wallet
             renclave rules add recipient Ann {self.ann} --no-rule
             renclave rules add deposits {ledger.terms} --to hot --daily 1000000 {fees}
             renclave rules add deposits {ledger.terms.partition(' --token')[0]} --to hot --daily 1000000 {fees}""")

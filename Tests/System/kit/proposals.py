@@ -45,7 +45,8 @@ class Board:
     def open(self):
         """Load version 1, by which 100 USDC a day go to one receiver."""
         alice, bob, _ = self.company.people
-        alice.run(None, "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--to", f"First={FIRST}")
+        alice.run(None, "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--no-ceiling",
+                  "--to", f"First={FIRST}")
         self.first_screen = self.approve(bob, self.propose(alice, "--approve"))
         return self
 

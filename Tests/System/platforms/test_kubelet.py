@@ -33,7 +33,7 @@ CEREMONY = """
 SHOP = "0x52908400098527886E0F7030069857D2E4169EE7"
 RULES = f"""
     renclave wallet new hot.wallet
-    renclave rules new --chain ethereum --daily 10 --wallet hot.wallet
+    renclave rules new --chain ethereum --daily 10 --no-ceiling --wallet hot.wallet
     renclave rules add recipient Shop {SHOP}
     for name in alice bob; do renclave rules approve rules.json --yes --as $name; done
     renclave rules load rules.json"""

@@ -72,7 +72,7 @@ def forecasts(signer, *payments):
 
 def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
-    shown = said(trial, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
+    shown = said(trial, "renclave rules new --chain base --token USDC --daily 20000 --no-ceiling --wallet hot.wallet")
     for words in ("Chain Base (chain 8453)", "Recipients ANYONE", "up to 0.02 ETH per 24h", "approvals from 2 members",
                   "renclave rules propose rules.json"):
         assert words in shown
@@ -121,7 +121,8 @@ def test_approvals_cannot_exceed_a_ceiling_and_an_approved_payment_is_bumped_and
 
 def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_receivers(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
-    trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet --to Ann={ANN}; {LOAD}")
+    trial.run(instance.url, "renclave rules new --chain base --daily 2 --no-ceiling --wallet hot.wallet "
+                            f"--to Ann={ANN}; {LOAD}")
     assert exposure(trial)["total"] == 'at most 2 ETH per 24h ("daily ETH")'
     base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
     assert "was mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
@@ -165,8 +166,8 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
         for token in re.findall(r"\w+", tokens) or [coin]:
             with subtests.test(chain=chain, token=token):
                 file = f"{chain}-{token}.json"
-                shown = said(ruled, f"renclave rules new {file} --chain {chain} --token {token} --daily 7; "
-                                          f"renclave rules check {file}")
+                shown = said(ruled, f"renclave rules new {file} --chain {chain} --token {token} --daily 7 "
+                                    f"--no-ceiling; renclave rules check {file}")
                 shown = shown.replace("Warning: This quorum already has rules", "")
                 assert "Warning" not in shown and "doesn't recognize" not in shown
                 assert f"{fee} {coin} per transaction" in shown
@@ -183,20 +184,20 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
     ("--chain solana", "7 SOL"), ("--chain tron", "7 TRX"), ("--chain bitcoin", "7 BTC"),
     (f"--chain-id 1337 --coin ETH --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
 def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
-    ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
+    ruled.run("", f"rm -f other.json; renclave rules new other.json --no-ceiling --daily 7 {options}")
     assert exposure(ruled, "other.json")["total"].startswith(f"at most {total} per 24h")
 
 
 @pytest.mark.parametrize("options,chain_id", [
     ("--chain cosmos", "cosmoshub-4"), ("--chain aptos --daily 7", 1)])
 def test_a_chain_id_has_the_form_of_its_network(ruled, options, chain_id):
-    ruled.run("", f"rm -f other.json; renclave rules new other.json {options} --chain-id {chain_id}")
+    ruled.run("", f"rm -f other.json; renclave rules new other.json --no-ceiling {options} --chain-id {chain_id}")
     rules = json.loads((ruled.folder / "other.json").read_text())["rules"]
     assert [rule["chain_ids"] for rule in rules] == [[chain_id]] * 2
 
 
 def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
-    shown = said(ruled, f"renclave rules new noble.json {NOBLE} --daily 7 {NOBLE_USDC}")
+    shown = said(ruled, f"renclave rules new noble.json {NOBLE} --daily 7 --no-ceiling {NOBLE_USDC}")
     assert "included; at most 0.1 USDC per transaction" in shown
     text = (ruled.folder / "noble.json").read_text()
     rule = json.loads(text)["rules"][0]
@@ -213,6 +214,7 @@ def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
     ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 decimal places"),
     ("--chain base --daily 1 --to Ann=0x12", 2, "--to "), ("--chain base --token USDC", 2, "require --daily"),
     ("--chain base --ceiling 1", 2, "require --daily"), ("--chain base --daily 1 --ceiling 2,000", 2, "--ceiling must"),
+    ("--chain base --daily 1", 2, "add --no-ceiling"), ("--chain base --daily 1 --ceiling 2 --no-ceiling", 2, "either"),
     ("--daily 1", 2, "requires --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only applies to ethereum"),
     ("--chain base --daily 1 --wallet payouts.pem", 1, "not a sealed wallet")])
 def test_wrong_options_are_named_and_nothing_is_written(ruled, options, code, words):
@@ -261,14 +263,15 @@ def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change
 
 
 def test_a_stablecoin_with_18_decimals_gets_no_warning_on_bnb_smart_chain(ruled):
-    ruled.run("", "renclave rules new bsc.json --chain base --daily 1")
+    ruled.run("", "renclave rules new bsc.json --chain base --daily 1 --no-ceiling")
     assert "Warning" not in said(ruled, "renclave rules add limit --file bsc.json --chain bsc --token USDT --daily 1 "
                                         f"--contract {ANN} --decimals 18; renclave rules check bsc.json")
 
 
 def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
-    trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
+    trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 20000 --no-ceiling "
+                            "--wallet hot.wallet")
     assert "only covers fees" in said(trial, "renclave rules budget 0.03 ETH")
     add = "renclave rules add limit --wallet hot"
     shown = said(trial, f"{add} --chain base --daily 1")
@@ -293,7 +296,7 @@ def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(tri
     terms = "--chain base --token USDC --wallet hot.wallet"
     assert "--token and --wallet only once" in trial.run(
         "", f"renclave rules new {terms} --daily 1 --token ETH", 2).stderr
-    trial.run(instance.url, f"renclave rules new {terms} --daily 20000; "
+    trial.run(instance.url, f"renclave rules new {terms} --daily 20000 --no-ceiling; "
                             f"renclave rules add limit {terms} --daily 100 --caller agent; {LOAD}")
     fund(base, wallet.call("/derive-address", chain="ethereum")["address"])
     with running_signer(trial, instance.url, "hot", "--caller", "agent.pem", "--node", base.url) as agent:
@@ -314,7 +317,7 @@ def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(tri
     ("--chain 5042 --coin GAS", f"limit --chain 5042 --token USD --contract 0x36{'0' * 38} --decimals 6", "--coin"),
     ("--chain 4217 --coin USD", "deposits --chain 4217 --to hot", "rules add limit")], ids=["Arc", "Tempo"])
 def test_rules_that_would_make_transactions_fail_are_refused_with_the_way_out(ruled, options, refused, way):
-    ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
+    ruled.run("", f"rm -f other.json; renclave rules new other.json --no-ceiling --daily 7 {options}")
     assert way in said(ruled, f"renclave rules add {refused} --file other.json --daily 7", 1)
 
 
@@ -325,7 +328,7 @@ def test_on_a_known_chain_nothing_is_final_while_the_node_names_no_finalized_blo
         return base.honest("eth_getBlockByNumber", parameters)
 
     wallet = new_wallet(trial, instance, members)
-    trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet; {LOAD}")
+    trial.run(instance.url, f"renclave rules new --chain base --daily 2 --no-ceiling --wallet hot.wallet; {LOAD}")
     base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
     base.faults["eth_getBlockByNumber"] = block
     with signer_for(trial, instance, base) as signer:

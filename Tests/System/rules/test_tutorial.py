@@ -11,7 +11,7 @@ from company import marked_commands
 from instances import MEMBER_ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
 
 SPEND_UNDER_RULES = """
-renclave rules new --chain sepolia --daily 0.01
+renclave rules new --chain sepolia --daily 0.01 --ceiling 0.1
 renclave rules propose --as alice --approve >proposed
 renclave inbox approve "$(grep -owE -m1 '[0-9a-f]{32}' proposed)" --as bob --yes
 echo '{"chainId": 11155111, "nonce": 0, "to": "0x52908400098527886E0F7030069857D2E4169EE7",

@@ -30,7 +30,7 @@ class Author:
 
     def starts(self, options, code=0):
         self.file.unlink(missing_ok=True)
-        return self.says(f"new {options}", code)
+        return self.says(f"new {'' if '--ceiling' in options else '--no-ceiling'} {options}", code)
 
     def refuses(self, command, code=1):
         before = self.file.read_bytes()
@@ -178,7 +178,7 @@ def test_the_coin_of_an_unknown_chain_is_asked_for(author):
         assert "ETH" not in author.file.read_text()
     author.says("add limit --chain 100 --daily 1 --name more --additional")
     author.file.unlink()
-    command = ["renclave", "rules", "new", "--chain-id", "100", "--daily", "5"]
+    command = ["renclave", "rules", "new", "--chain-id", "100", "--daily", "5", "--no-ceiling"]
     code, shown = run_at_terminal(command, author.trial.environment(""), author.trial.folder,
                                   [("such as ETH: ", "xDAI")])
     assert code == 0 and author.read()["budgets"][0]["limit"] == "5 xDAI", shown

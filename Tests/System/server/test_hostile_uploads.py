@@ -8,7 +8,7 @@ import pytest
 from imported_keys import ETHEREUM, SECRET
 from invited_team import MEMBERS, Team, words_option
 
-LIMIT = "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--wallet", "hot"
+LIMIT = "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--no-ceiling", "--wallet", "hot"
 
 
 @pytest.fixture

@@ -33,10 +33,12 @@ struct DailyLimitOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Let approvers pay at most this much more in any 24 hours, and only to the same recipients. (default: "
-                + "they can approve any transaction)",
+            "Let approvers pay at most this much more in any 24 hours, and only to the same recipients.",
             valueName: "amount"))
     var ceiling: String?
+
+    @Flag(help: "Set no ceiling, so that approvers can approve any transaction.")
+    var noCeiling = false
 
     var caller: String { asset.caller }
 
@@ -45,6 +47,16 @@ struct DailyLimitOptions: ParsableArguments {
         guard asset.daily != nil || wallets.isEmpty && to.isEmpty && ceiling == nil else {
             throw DailyAssetOptions.withoutDaily
         }
+        guard !noCeiling || ceiling == nil else { throw ValidationError("Use either --ceiling or --no-ceiling.") }
+    }
+
+    /// Approvers can be deceived, so the first rules give them everything only if the author says so.
+    func requireChoiceOfCeiling() throws(CommandFailure) {
+        guard ceiling == nil, !noCeiling else { return }
+        throw .misuse(
+            "Without a ceiling, deceived approvers could send everything to anyone. Nothing was written.",
+            hint: "Add --ceiling AMOUNT, the most that they can approve in 24 hours. To let them approve any "
+                + "transaction, add --no-ceiling.")
     }
 
     /// nil without `--daily`.

@@ -20,16 +20,16 @@ struct RulesNewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Create the first rules for your quorum.",
         discussion: """
-            With --daily, one caller may pay one asset within a daily limit, and everything else requires the members' \
-            approval. With --ceiling too, they can approve only that asset, for the same recipients, up to the ceiling.
+            With --daily, one caller may pay one asset within a daily limit. The members can approve more of that \
+            asset, for the same recipients, up to --ceiling. With --no-ceiling instead, they can approve anything.
 
             Without --daily, the file has one caller and two rules for derived wallets of the type "hot": small \
             payments are signed immediately, and everything else requires approval. Edit it, then run renclave rules \
             check. In both cases, the rules expire after \(FirstRules.days) days.
             """,
         examples: [
-            "renclave rules new --chain base --token USDC --daily 5000 --wallet hot.wallet",
             "renclave rules new --chain base --token USDC --daily 5000 --ceiling 50000",
+            "renclave rules new --chain base --daily 2 --ceiling 20 --wallet hot.wallet",
         ])
 
     @Argument(help: ArgumentHelp("Where to write the rules.", valueName: "file"), completion: .file())
@@ -61,7 +61,9 @@ struct RulesNewCommand: ToolCommand {
             return .done
         }
         let rules = try DailyRules(terms)
-        try write(rules.text(for: manifest, caller: key.entry, name: caller, in: session), with: key, in: session)
+        let text = try rules.text(for: manifest, caller: key.entry, name: caller, in: session)
+        try limit.requireChoiceOfCeiling()
+        try write(text, with: key, in: session)
         let summary = rules.summary(caller: caller, approvals: manifest.manifestSet.threshold)
         try session.output.lines([""] + LabelledLines(summary).lines)
         let written = try RulesFile(file, in: session)
