@@ -190,18 +190,25 @@ package struct GatewayLogs {
     }
 
     /// Passes on the part in pages of whole lines.
-    package mutating func fetch(_ part: Part, _ take: ([UInt8]) async throws -> Void) async throws {
+    ///
+    /// - Parameter onlyChanges: lets the gateway skip payments, for a reader that doesn't verify the chain of hashes.
+    package mutating func fetch(
+        _ part: Part, onlyChanges: Bool = false, _ take: ([UInt8]) async throws -> Void
+    ) async throws {
         var offset = part.from
         while offset < part.to {
-            let (bytes, next) = try await page(of: part, from: offset, to: part.to)
+            let (bytes, next) = try await page(of: part, from: offset, to: part.to, onlyChanges: onlyChanges)
             try await take(bytes)
             offset = next
         }
     }
 
-    private mutating func page(of part: Part, from: Int, to: Int) async throws -> (bytes: [UInt8], next: Int) {
+    private mutating func page(
+        of part: Part, from: Int, to: Int, onlyChanges: Bool = false
+    ) async throws -> (bytes: [UInt8], next: Int) {
         let request = AuditCalls.request(for: from..<to, ofFile: part.file, at: part.peer)
-        let answer = try await client.call(AuditCalls.lines, request)
+        let answer = try await client.call(
+            AuditCalls.lines, request, option: onlyChanges, value: AuditCalls.onlyChanges)
         let (page, next) = try answer.read(AuditCalls.lines, from: client.address) { body throws(RequestError) in
             (Array(try body[AuditCalls.page].utf8), try body[AuditCalls.next])
         }

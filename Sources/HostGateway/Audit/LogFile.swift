@@ -23,6 +23,8 @@ final class LogFile {
     /// The run, the number and the time of an entry. They tell a file from all others.
     static let headBytes = 80
     private static let pageBytes = 256 << 10
+    /// What one request searches, so that others get their turn at the disk.
+    private static let searchedBytes = 8 << 20
     /// Longer than any entry.
     static let lineBytes = 65_536
     /// In a new file, the entries that the enclave still had come before the start that it repeats.
@@ -116,6 +118,26 @@ final class LogFile {
     func page(from start: Int, to end: Int) -> [UInt8] {
         let bytes = read(from: start, count: min(end - start, Self.pageBytes))
         return bytes.lastIndex(of: Self.lineFeed).map { Array(bytes[...$0]) } ?? bytes
+    }
+
+    /// Skips to the next page with an ``EntryHead/isChange``, and returns those entries. The last line that was read
+    /// always comes with them, because it tells how far the log reaches.
+    func changes(from start: Int, to end: Int) -> (lines: [UInt8], next: Int) {
+        var next = start
+        while true {
+            let bytes = page(from: next, to: end)
+            next += bytes.count
+            let lines = bytes.split(separator: Self.lineFeed)
+            guard let last = lines.last else { return (bytes, next) }
+            let kept = lines.filter { EntryHead($0)?.isChange == true }
+            if kept.isEmpty, next < min(end, size), next - start < Self.searchedBytes { continue }
+            var found: [UInt8] = []
+            for line in kept where line.startIndex != last.startIndex {
+                found += bytes[line.startIndex...line.endIndex]
+            }
+            found += bytes[last.startIndex...]
+            return (found, next)
+        }
     }
 
     func part(since time: Int64) -> Part {

@@ -103,19 +103,28 @@ actor AuditRoutes: RouteGroup {
             return try await lines(of: peer, received)
         }
         let (identifier, from, to) = try (body[keys.file], body[keys.from], body[keys.to])
-        guard let page = page(of: identifier, from: from, to: to) else {
+        let only = received.option("only").map { String($0) }
+        guard only == nil || only == AuditCalls.onlyChanges else {
+            throw RequestError.outOfRange("only", expected: "a query parameter with the value changes")
+        }
+        guard let page = page(of: identifier, from: from, to: to, onlyChanges: only != nil) else {
             throw RequestError.outOfRange("file", expected: "a file listed by GET /audit/files")
         }
         return .json { object in
-            object.write(AuditCalls.page, String(decoding: page, as: UTF8.self))
-            object.write(AuditCalls.next, from + page.count)
+            object.write(AuditCalls.page, String(decoding: page.lines, as: UTF8.self))
+            object.write(AuditCalls.next, page.next)
         }
     }
 
-    private func page(of identifier: String, from: Int, to: Int) -> [UInt8]? {
+    private func page(of identifier: String, from: Int, to: Int, onlyChanges: Bool) -> (lines: [UInt8], next: Int)? {
         guard let file else { return nil }
-        if identifier == AuditCalls.checkpoint { return LogFile.checkpoint(of: file)?.page(from: from, to: to) ?? [] }
-        return LogFile.reading(identifier, of: file) { $0.page(from: from, to: to) }
+        func read(_ log: LogFile?) -> (lines: [UInt8], next: Int) {
+            if onlyChanges, let log { return log.changes(from: from, to: to) }
+            let lines = log?.page(from: from, to: to) ?? []
+            return (lines, from + lines.count)
+        }
+        if identifier == AuditCalls.checkpoint { return read(LogFile.checkpoint(of: file)) }
+        return LogFile.reading(identifier, of: file) { read($0) }
     }
 
     /// Only an instance of `PEERS` is ever asked.
@@ -124,7 +133,8 @@ actor AuditRoutes: RouteGroup {
             throw RequestError.outOfRange("peer", expected: "a peer listed by GET /audit/files")
         }
         let body = await peers.withClients(requestIdentifier: received.requestIdentifier) { clients in
-            try? await clients.first { "\($0.endpoint)" == name }?.ask(AuditCalls.lines, body: received.body)
+            try? await clients.first { "\($0.endpoint)" == name }?
+                .ask(AuditCalls.lines, query: received.query, body: received.body)
         }
         guard let body else {
             throw RequestError(

@@ -128,6 +128,22 @@ def test_the_gateway_finds_each_time_in_its_log_and_serves_no_other_file(single)
         assert lines(**part | change)[1]["reason"] == "out_of_range"
 
 
+def test_the_gateway_can_leave_out_the_payments_but_never_a_change_or_its_last_line(single):
+    single.pay(single.first, 1)
+    single.change_rules(single.first, single.alice, single.bob)
+    for _ in range(3):
+        single.pay(single.first, 1)
+    part, = json.loads(ask(single.first.port, "GET", "/audit/files")[2])["logs"][0]["files"]
+    request = json.dumps({name: part[name] for name in ("file", "from", "to")})
+    whole, changes = (json.loads(ask(single.first.port, "POST", f"/audit/lines{query}", request)[2])
+                      for query in ("", "?only=changes"))
+    *earlier, last = whole["lines"].splitlines()
+    wanted = [line for line in earlier if json.loads(line)["kind"] in ("start", "rules", "freeze", "state")]
+    assert changes["lines"].splitlines() == [*wanted, last] and len(wanted) < len(earlier)
+    assert changes["next"] == whole["next"] == part["to"]
+    assert json.loads(ask(single.first.port, "POST", "/audit/lines?only=x", request)[2])["reason"] == "out_of_range"
+
+
 def test_unlock_says_first_that_the_gateway_is_down(single):
     crash(single)
     single.alice.run(single.first, "unlock", FILE)

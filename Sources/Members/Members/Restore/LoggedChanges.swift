@@ -65,12 +65,13 @@ struct LoggedChanges: Sendable {
 }
 
 /// Collects ``LoggedChanges``. Each of their entries has its own signature, so all other lines are only skimmed.
+///
+/// A gateway may leave those out. That gives it no new power: the chain of hashes couldn't show a missing end either.
 struct LoggedChangesReader {
-    private static let kinds = Set([AuditEvent.Kind.start, .rules, .freeze, .state].map(\.rawValue))
     /// Far more than ten years have. It bounds what a hostile gateway can cost.
     private static let mostEntries = 200_000
-    /// Reading more takes long enough to need an explanation.
-    private static let quietMegabytes = 50
+    /// Searching more takes long enough to need an explanation.
+    private static let quietMegabytes = 500
 
     /// By their hashes, because files can overlap.
     private var entries: [[UInt8]: AuditEntry] = [:]
@@ -91,11 +92,11 @@ struct LoggedChangesReader {
         var logs = try await GatewayLogs(since: 0, at: client)
         let megabytes = logs.parts.reduce(0) { $0 &+ ($1.to >> 20) }
         if megabytes > Self.quietMegabytes {
-            reporter.remark("Reading \(megabytes) MB of audit log. To shorten this, see docs/operating/archiving.md.")
+            reporter.remark("Searching \(megabytes) MB of audit log. See docs/operating/archiving.md to shorten it.")
         }
         for part in await logs.parts + logs.copiesOfLostLogs().flatMap(\.parts) {
             var last: [UInt8]?
-            try await logs.fetch(part.whole) { page in
+            try await logs.fetch(part.whole, onlyChanges: true) { page in
                 for line in page.split(separator: UInt8(ascii: "\n")) { try take(Array(line), last: &last) }
             }
             try keep(last)
@@ -106,7 +107,7 @@ struct LoggedChangesReader {
     private mutating func take(_ line: [UInt8], last: inout [UInt8]?) throws {
         guard let head = EntryHead(line[...]) else { return }
         last = line
-        if Self.kinds.contains(head.kind) { try keep(line) }
+        if head.isChange { try keep(line) }
     }
 
     private mutating func keep(_ line: [UInt8]?) throws(CommandFailure) {

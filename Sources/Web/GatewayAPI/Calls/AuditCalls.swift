@@ -65,6 +65,8 @@ package enum AuditCalls {
 
     /// One page of a file.
     package static let page = Field("lines", Text(), "Complete lines, up to 256 KiB.")
+    /// The `only` with which ``lines`` skips payments. Readers filter too, so it may be ignored.
+    package static let onlyChanges = "changes"
     /// Where the next page begins.
     package static let next = Field("next", Whole<Int>(), "The offset after these lines.")
 
@@ -72,6 +74,7 @@ package enum AuditCalls {
     package static let lines = Call(
         .post, "/audit/lines", "Returns lines from a file listed by `GET /audit/files` or `/audit/copies`.",
         body: .required(Fields([Log.keys.peer, Part.keys.file, Part.keys.from, Part.keys.to])), sample: "@part.json",
+        option: ("only", "With `changes`, most lines that don't change the rules, freezes or state are left out."),
         answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
         roles: [.seed, .member, .peer], needsEntry: false)
 
@@ -127,6 +130,9 @@ package struct EntryHead: Sendable {
 
     /// Whether the line has the attestation of its run.
     package var isStart: Bool { kind == "start" }
+
+    /// Whether it begins a run, or is about its rules, freezes, members or machines.
+    package var isChange: Bool { isStart || kind == "rules" || kind == "freeze" || kind == "state" }
 
     /// nil if the line does not begin like an entry.
     package init?(_ line: ArraySlice<UInt8>) {
