@@ -358,6 +358,11 @@ def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(b
         assert f"--replace {removal}" in alice.run(gateway, "rules", "propose", code=1).stderr
         assert all(each["state"] == "loaded" for each in board.listed().values())
 
+    with subtests.test("so is a file from an editor with a lower version"):
+        (carol.home / "edited.json").write_text(
+            json.dumps(json.loads((alice.home / "rules.json").read_text()) | {"version": 1}))
+        assert f"--replace {removal}" in carol.run(gateway, "rules", "propose", "edited.json", code=1).stderr
+
     with subtests.test("a member who never saw the recipient is told that it returns"):
         proposal, mark = board.propose(alice, "--replace", removal), "UNDOES A REMOVAL"
         alice.send("rules.json", carol)

@@ -9,6 +9,8 @@ from calls import information
 from json_servers import HostileGateway
 from people import FILE, restart
 
+NO_LOG = {"/audit/files?since_ms=0": (503, "busy")}
+
 
 def test_rules_that_were_in_force_are_never_called_a_draft(company):
     alice, bob, carol, first = *company.people, company.first
@@ -70,18 +72,30 @@ def test_members_who_have_missed_a_change_get_it_from_the_audit_log(company, sta
     restart(first)
 
     with subtests.test("a failed lookup isn't an empty log"), HostileGateway(first).running() as hostile:
-        hostile.refusals = {"/audit/files": (503, "busy")}
+        hostile.refusals = NO_LOG
         assert "Couldn't read the audit log" in carol.run(hostile, "unlock", FILE, code=1).stderr
 
     with subtests.test("shares that were sealed without the log don't let the old file load"):
         with HostileGateway(first).running() as hostile:
-            hostile.refusals = {"/audit/files": (503, "busy"), "/rules": (503, "busy")}
+            hostile.refusals = NO_LOG | {"/rules": (503, "busy")}
             for person in carol, bob:
                 person.run(hostile, "unlock", FILE, "--restore-rules")
         assert "with version 2" in carol.run(first, "rules", "load", "rules.json", "--quorum", FILE, code=1).stderr
         restart(first)
 
     assert "Version 2 of the rules is active" in company.unlock(first, carol, bob).stderr
+
+
+def test_rules_reach_an_enclave_whose_log_cannot_be_read_only_with_an_option(company, stack):
+    alice, bob, _ = company.people
+    hostile = stack.enter_context(HostileGateway(company.first).running())
+    hostile.refusals = NO_LOG
+    company.approve_rules(alice, bob)
+    for verb in "propose", "load":
+        command = "rules", verb, "rules.json", "--quorum", FILE
+        assert "add --allow-unread-log" in bob.run(hostile, *command, code=1).stderr
+    bob.run(hostile, *command, "--allow-unread-log")
+    assert information(company.first)["rules"]["version"] == 1
 
 
 def test_unlock_says_so_if_no_member_knows_any_rules(company):

@@ -155,7 +155,8 @@ def test_a_replayed_file_brings_no_former_member_back(team):
     team.instance.kill("enclave")
     team.instance.forget()
     team.instance.reboot()
-    team.run("carol", "unlock")
+    assert "The audit log shows" in team.run("carol", "unlock", code=1)
+    team.run("carol", "unlock", "--no-restore-rules")
     given = len(shares_given(team))
     assert "let removed members back in" in team.run("alice", "unlock", code=1)
     assert len(shares_given(team)) == given

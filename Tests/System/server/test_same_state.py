@@ -54,6 +54,17 @@ def test_the_next_command_delivers_a_freeze_that_missed_the_gateway(team, comman
     assert not is_frozen(team)
 
 
+def test_a_freeze_ends_only_for_members_who_name_the_waiting_removal_of_a_member(team):
+    team.run("bob", "freeze", "--yes")
+    team.replace_carol()
+    assert "renclave unfreeze" not in team.run("bob", "status", code=None)
+    refusal = " ".join(team.run("bob", "unfreeze", "--yes", code=1).split())
+    assert 'It removes the key of "carol"' in refusal
+    named = re.search(r"--without-proposal \w+", refusal)[0].split()
+    team.run("bob", "unfreeze", "--yes", *named)
+    assert "The freeze has ended" in team.run("carol", "unfreeze", "--yes", *named)
+
+
 def test_status_fails_while_the_gateway_keeps_a_freeze_from_its_enclave(team):
     team.gateway.refusals["/machines/freeze"] = 503, "unavailable"
     team.run("carol", "freeze", "--yes", code=1)

@@ -11,8 +11,8 @@ package import Rules
 package import Session
 import TextFormats
 
-/// The changes of the rules that take something away, and aren't loaded. One of them may lock out the thief who caused
-/// a freeze, so no member ends a freeze without having named each.
+/// The pending changes of the rules, members or machines that take something away. One of them may lock out the thief
+/// who caused a freeze, so no member ends a freeze without having named each.
 package struct WaitingRemovals: Sendable {
     private struct Removal: Sendable {
         let identifier: String
@@ -28,6 +28,8 @@ package struct WaitingRemovals: Sendable {
     private static let mostChangesShown = 3
 
     private var removals: [Removal] = []
+    /// Each is the quorum file with one proposal.
+    private var quorumChanges: [QuorumFile] = []
 
     /// Looks in the inbox, and among the member's own approvals, which no gateway can hide.
     ///
@@ -35,10 +37,11 @@ package struct WaitingRemovals: Sendable {
     ///   - resumed: the rules under which signing would resume; nil for those that the runs hold.
     ///   - runs: verified statuses.
     ///   - address: nil for a member who can't reach the gateway. The member who delivers their consent looks there.
+    ///   - file: the member's own; nil if they have only a manifest.
     /// - Throws: if the gateway doesn't list its proposals.
     package init(
         resumingUnder resumed: SigningRules?, runs: [RunStatus], at address: GatewayAddress?,
-        under manifest: CheckedManifest, in session: any ToolSession
+        under manifest: CheckedManifest, file: QuorumFile?, in session: any ToolSession
     ) async throws {
         let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
         let active = try await Self.activeRules(of: runs, at: address, under: manifest, in: session)
@@ -66,17 +69,33 @@ package struct WaitingRemovals: Sendable {
         }
         let target = resumed ?? active
         removals.removeAll { $0.rules?.isRemoval(from: $0.base, missingIn: target) == false }
+        quorumChanges = try await Self.quorumChanges(to: file, at: address, under: manifest, in: session)
     }
 
     /// For new rules whose approval would end the freeze.
     package init(
         resumingUnder new: SigningRules, at address: GatewayAddress, under manifest: CheckedManifest,
-        in session: any ToolSession
+        file: QuorumFile?, in session: any ToolSession
     ) async throws {
         let runs = try await GatewayClient.withClient(of: address, in: session) {
             try await $0.runs(of: manifest.quorumKey)
         }
-        try await self.init(resumingUnder: new, runs: runs.map(\.status), at: address, under: manifest, in: session)
+        try await self.init(
+            resumingUnder: new, runs: runs.map(\.status), at: address, under: manifest, file: file, in: session)
+    }
+
+    private static func quorumChanges(
+        to own: QuorumFile?, at address: GatewayAddress?, under manifest: CheckedManifest, in session: any ToolSession
+    ) async throws -> [QuorumFile] {
+        var uploads = Uploads(all: [], invited: [], user: nil)
+        if let address {
+            uploads = try await GatewayClient.lookUp("the changes of members and machines", at: address, in: session) {
+                try await $0.uploads()
+            }
+        }
+        let file = own ?? uploads.unconfirmedFiles.first { $0.head.hash == manifest.hash }
+        let proposals = file?.proposals(in: uploads.quorumOffer, at: session.clock()) ?? []
+        return proposals.filter { !$0.removalsOfNewest.isEmpty }
     }
 
     private static func activeRules(
@@ -105,11 +124,23 @@ package struct WaitingRemovals: Sendable {
     /// - Parameter named: whole IDs, in lower case.
     package func requireNone(except named: [String]) throws(CommandFailure) {
         let open = removals.filter { !named.contains($0.identifier) }
-        guard !open.isEmpty else { return }
-        let options = open.map { "--without-proposal \($0.identifier)" }.joined(separator: " ")
+        let changes = quorumChanges.filter { !named.contains($0.proposalName) }
+        let identifiers = open.map(\.identifier) + changes.map(\.proposalName)
+        guard !identifiers.isEmpty else { return }
+        let options = identifiers.map { "--without-proposal \($0)" }.joined(separator: " ")
+        var notes: [CommandFailure.Detail] = open.flatMap { Self.details(of: $0) }
+        for change in changes { notes += Self.details(ofChange: change) }
         throw .refused(
             "Ending the freeze now would permit something that a pending proposal takes away. Signing stays frozen.",
-            details: open.flatMap(Self.details) + [.hint("To end the freeze without that change, add: \(options)")])
+            details: notes + [.hint("To end the freeze without that change, add: \(options)")])
+    }
+
+    private static func details(ofChange file: QuorumFile) -> [CommandFailure.Detail] {
+        let text = ["The proposal \(file.proposalName) isn't finished."] + file.removalsOfNewest
+        return [
+            .init(label: "note", text: text.joined(separator: " ")),
+            .hint("To finish it first, run: renclave approve --proposal \(file.proposalName)"),
+        ]
     }
 
     private static func details(of removal: Removal) -> [CommandFailure.Detail] {

@@ -39,11 +39,13 @@ package struct ProvenRules: Sendable {
     /// - Parameter manifests: the member's, the oldest first.
     package init(
         toChangeAt address: GatewayAddress, under manifests: [CheckedManifest], _ accepted: any AttestationChoices,
-        in session: any ToolSession
+        allowingUnreadLog: Bool, in session: any ToolSession
     ) async throws {
         let restore = try Restore(under: manifests, at: address, accepted, in: session)
         try await self.init(at: address, under: restore.present, in: session)
-        if runs.allSatisfy({ $0.rulesValidUntil == nil }) { loggedVersion = try await restore.catchUp() }
+        if runs.allSatisfy({ $0.rulesValidUntil == nil }) {
+            loggedVersion = try await restore.catchUp(allowingUnreadLog: allowingUnreadLog)
+        }
     }
 
     /// The text comes from this member's record, or from the gateway. Today's members must have approved it, or an

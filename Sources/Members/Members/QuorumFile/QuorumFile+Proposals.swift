@@ -4,6 +4,7 @@
 import GatewayAccess
 import Protocol
 import Quorum
+import QuotedText
 import Session
 package import TextFormats
 
@@ -82,6 +83,23 @@ extension QuorumFile {
 
     /// Whether enough present members, and all who join, have approved a change of members.
     package var hasAllApprovalsOfChange: Bool { pendingChange != nil && awaitedApprovers.isEmpty }
+
+    /// A sentence for each power that the newest manifest takes from today's members and machines.
+    package var removalsOfNewest: [String] {
+        let (old, new) = (head.checked, newest.checked)
+        var found: Set<String> = []
+        for (before, after) in [(old.manifestSet.set, new.manifestSet.set), (old.shareSet.set, new.shareSet.set)] {
+            let keys = after.members.map(\.publicKey)
+            for member in before.members where !keys.contains(member.publicKey) {
+                found.insert("It removes the key of \(member.alias.quoted).")
+            }
+            if after.threshold > before.threshold { found.insert("It requires \(after.threshold) members.") }
+        }
+        for machine in old.machines where !new.machines.contains(machine) {
+            found.insert("It removes the machine \(machine.name.quoted).")
+        }
+        return found.sorted()
+    }
 
     /// What the newest manifest is about, in a few words. Only `renclave approve` shows all that it changes.
     package var subjectOfNewest: String {

@@ -90,14 +90,14 @@ package struct Restore: Sendable {
     // MARK: Before rules are loaded
 
     /// Refuses rules that the audit log shows to have been replaced, unless the enclave can tell that itself.
-    package func requireLatest(_ approved: ApprovedRules) async throws {
+    package func requireLatest(_ approved: ApprovedRules, allowingUnreadLog: Bool) async throws {
         guard let address else { return }
         let standing = try await GatewayClient.withClient(of: address, in: session) {
             try await EnclaveStanding.ask($0)
         }
         let isAdmitted = approved.rules.version >= UInt64(clamping: standing.lowestRulesVersion ?? 0)
         guard standing.key != nil, isAdmitted, await !hasRules(),
-            let later = try await verdict(on: approved).laterVersion
+            let later = try await verdict(on: approved, allowingUnreadLog: allowingUnreadLog).laterVersion
         else { return }
         throw CommandFailure.failed(
             "The audit log shows that other rules, with version \(later), were loaded after these. Nothing was sent.",
@@ -107,15 +107,20 @@ package struct Restore: Sendable {
     /// Gives the member's record the latest rules that the audit log proves.
     ///
     /// - Returns: the version of later rules that the log shows, and that the record still lacks.
-    func catchUp() async throws -> UInt64? {
-        let verdict = try await verdict(on: memory.newest())
+    func catchUp(allowingUnreadLog: Bool) async throws -> UInt64? {
+        let verdict = try await verdict(on: memory.newest(), allowingUnreadLog: allowingUnreadLog)
         try recordProvenRules(of: verdict)
         return verdict.provenLaterRules == nil ? verdict.laterVersion : verdict.missingVersion
     }
 
-    private func verdict(on rules: ApprovedRules?) async throws -> RestoreVerdict {
+    /// What could be read before a failure still counts.
+    private func verdict(on rules: ApprovedRules?, allowingUnreadLog: Bool) async throws -> RestoreVerdict {
         let logs = try await read([])
-        if let failure = logs.failure { throw failure }
+        if let failure = logs.failure, !allowingUnreadLog {
+            let hint = "To propose, approve or load rules with only your own records, add --allow-unread-log."
+            throw CommandFailure.refused(
+                failure.sentence, details: failure.details + [.hint(hint)], cause: failure.cause)
+        }
         return RestoreVerdict(.init(file: nil, rules: rules, freezes: FreezeLog()), logs: logs, fleet: .init())
     }
 

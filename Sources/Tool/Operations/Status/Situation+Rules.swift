@@ -24,9 +24,10 @@ extension Situation {
     /// The last rules, if a restarted enclave couldn't load them again because they have expired.
     var expiredRules: ApprovedRules? { rememberedRules.flatMap { $0.rules.validUntil <= now.milliseconds ? $0 : nil } }
 
+    private var overtaken: [RulesProposal] { rules == nil ? [] : proposals.filter { $0.state == .outdated } }
+
     func rulesTasks(under quorum: QuorumFile) -> [OpenTask] {
         let members = quorum.present.manifest.checked.memberNames
-        let overtaken = rules == nil ? [] : proposals.filter { $0.state == .outdated }
         return nextRulesTasks(under: quorum, by: members) + overtaken.map { repeating($0, by: members) }
     }
 
@@ -41,7 +42,9 @@ extension Situation {
 
     private func nextRulesTasks(under quorum: QuorumFile, by members: [String]) -> [OpenTask] {
         let frozen = OpenTask(.people(members), "lift the freeze once its cause is fixed", "renclave unfreeze")
-        let urgent = (enclave.freeze == nil ? [] : [frozen]) + reviewTasks
+        // Each of these has a task of its own, and may lock out a thief.
+        let awaitsRemoval = !overtaken.isEmpty || changes.contains { !$0.removalsOfNewest.isEmpty }
+        let urgent = (enclave.freeze == nil || awaitsRemoval ? [] : [frozen]) + reviewTasks
         let waiting = proposals.filter { $0.state == .waiting }
         guard waiting.isEmpty else {
             // During a freeze, a proposal may lock out a thief, whereas `unfreeze` would resume the old rules.

@@ -68,7 +68,7 @@ struct UnfreezeCommand: ToolCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         guard statuses.freezes.openVoidedVersion == nil else {
             let grants = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
-            try await RenewedRules(exchange: grants, resuming: resuming, session: session)
+            try await RenewedRules(exchange: grants, resuming: resuming, own: own, session: session)
                 .approve(as: member.read(for: manifest.manifestSet, in: session), isConfirmed: yes)
             return .done
         }
@@ -124,7 +124,9 @@ struct UnfreezeCommand: ToolCommand {
                 hint: "Load the rules first: renclave unlock, or renclave rules load FILE")
         }
         try await resuming.requireNone(
-            of: WaitingRemovals(resumingUnder: nil, runs: runs, at: address, under: manifest, in: session))
+            of: WaitingRemovals(
+                resumingUnder: nil, runs: runs, at: address, under: manifest, file: own.savedFile(in: session)?.file,
+                in: session))
         for freeze in open { session.output.remark("Frozen \(TerminalText.printable(freeze.words))") }
         session.output.remark(
             rules == .noRules

@@ -100,7 +100,7 @@ struct InboxApproveCommand: ToolCommand {
                 hint: RulesProposal.howToRepeat(proposal.identifier))
         }
         let review = ProposalReview(
-            rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
+            rules: rules, proven: proven, options: reading, own: decision.own, exchange: exchange, session: session)
         try review.requireApprovable()
         try await review.show(proposal)
         let others = try await GatewayClient.withClient(of: exchange.address, in: session) { try await $0.proposals() }

@@ -25,10 +25,13 @@ package struct ProposalOptions: ParsableArguments {
     var liftFreeze = false
 
     @OptionGroup var approving: RulesApprovalOptions
+    @OptionGroup var unread: UnreadLogOptions
 
     /// The rules that a proposal would replace.
     package func provenRules(at exchange: GrantExchange, in session: CommandSession) async throws -> ProvenRules {
-        try await ProvenRules(toChangeAt: exchange.address, under: exchange.manifests, approving.accepted, in: session)
+        try await ProvenRules(
+            toChangeAt: exchange.address, under: exchange.manifests, approving.accepted,
+            allowingUnreadLog: unread.allowUnreadLog, in: session)
     }
 }
 
@@ -42,17 +45,19 @@ package struct ProposalReview {
     let rules: SigningRules
     let proven: ProvenRules
     let options: ProposalOptions
+    let own: QuorumOptions
     let exchange: GrantExchange
     let session: CommandSession
 
     /// Prepares the review; it shows and signs nothing yet.
     package init(
-        rules: SigningRules, proven: ProvenRules, options: ProposalOptions, exchange: GrantExchange,
-        session: CommandSession
+        rules: SigningRules, proven: ProvenRules, options: ProposalOptions, own: QuorumOptions,
+        exchange: GrantExchange, session: CommandSession
     ) {
         self.rules = rules
         self.proven = proven
         self.options = options
+        self.own = own
         self.exchange = exchange
         self.session = session
     }
@@ -110,7 +115,9 @@ package struct ProposalReview {
     package func approve(_ reported: RulesProposal, as member: OwnKey) async throws {
         if try options.approving.endsFreeze(proven.freezes) {
             try await options.approving.resuming.requireNone(
-                of: WaitingRemovals(resumingUnder: rules, at: exchange.address, under: manifest, in: session))
+                of: WaitingRemovals(
+                    resumingUnder: rules, at: exchange.address, under: manifest, file: own.savedFile(in: session)?.file,
+                    in: session))
         }
         let (rules, lifts) = (rules, proven.liftsFreeze)
         let message = RulesApproval.message(forHash: rules.hash, liftsFreeze: lifts, base: proven.base)

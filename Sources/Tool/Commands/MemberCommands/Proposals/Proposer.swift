@@ -50,7 +50,7 @@ struct Proposer {
     private let options: ProposerOptions
     private let session: CommandSession
 
-    init(_ options: ProposerOptions, in session: CommandSession) async throws {
+    init(_ options: ProposerOptions, reading: ProposalOptions, in session: CommandSession) async throws {
         self.options = options
         self.session = session
         copy = await options.own.synchronize(in: session)?.copy
@@ -59,7 +59,8 @@ struct Proposer {
         self.manifest = manifest
         name = try options.member.name(among: manifest.manifestSet, in: session)
         let address = try options.gateway.address(in: session)
-        proven = try await ProvenRules(toChangeAt: address, under: manifests, AttestationOptions.parse([]), in: session)
+        let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
+        proven = try await reading.provenRules(at: exchange, in: session)
         others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
     }
 
@@ -103,7 +104,7 @@ struct Proposer {
         let (address, current) = (proven.address, proven.current)
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let review = ProposalReview(
-            rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
+            rules: rules, proven: proven, options: reading, own: options.own, exchange: exchange, session: session)
         try review.requireApprovable()
         let undone = try await UndoneRemovals(by: rules, since: [current].compactMap(\.self), at: address, in: session)
         let note = options.note ?? earlier?.note

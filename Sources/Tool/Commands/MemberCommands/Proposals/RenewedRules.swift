@@ -17,11 +17,13 @@ import TextFormats
 package struct RenewedRules {
     private let exchange: GrantExchange
     private let resuming: ResumingOptions
+    private let own: QuorumOptions
     private let session: CommandSession
 
-    package init(exchange: GrantExchange, resuming: ResumingOptions, session: CommandSession) {
+    package init(exchange: GrantExchange, resuming: ResumingOptions, own: QuorumOptions, session: CommandSession) {
         self.exchange = exchange
         self.resuming = resuming
+        self.own = own
         self.session = session
     }
 
@@ -36,7 +38,7 @@ package struct RenewedRules {
         let waiting = try others.waiting(repeating: old, in: session)
         let rules = try waiting ?? old.renumbered(as: proven.freeVersion(for: old, after: others, in: session))
         let review = ProposalReview(
-            rules: rules, proven: proven, options: options, exchange: exchange, session: session)
+            rules: rules, proven: proven, options: options, own: own, exchange: exchange, session: session)
         try review.requireApprovable()
         session.output.remark(
             """

@@ -56,7 +56,7 @@ struct RulesProposeCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let proposer = try await Proposer(proposing, in: session)
+        let proposer = try await Proposer(proposing, reading: reading, in: session)
         if let again {
             try await repeatProposal(beginningWith: again.lowercased(), by: proposer, in: session)
             return .done
@@ -119,23 +119,19 @@ struct RulesProposeCommand: ToolCommand {
         let ancestry = try RulesAncestry(of: rules, in: session)
         guard replace?.lowercased() != identifier, !ancestry.includes(active) else { return }
         let history = try await RulesHistory(quorumKey: rules.quorumKey, at: proposer.proven.address, in: session)
+        let cause: String
         switch ancestry.standing(against: active, known: history.hashes.union(proposer.others.map(\.hash))) {
-        case .current: break
-        case .outdated:
-            let rollback = "renclave rules propose \(file.shellWord) --replace \(identifier)"
-            throw CommandFailure.refused(
-                "\(file) was made from rules that have since been replaced, so it would undo the later changes. "
-                    + "Nothing was proposed.",
-                details: [
-                    .hint(RulesProposal.howToStartAgain),
-                    .init(label: "note", text: "To undo those changes on purpose: \(rollback)"),
-                ])
-        case .doubtful:
-            session.output.remark(
-                "Warning: \(file) is older than version \(active.version), so it would undo that version's "
-                    + "changes. To start from the active rules, run: renclave rules get --force")
-            try Confirmation.ask("Propose it anyway?", isGiven: !session.input.isTerminal, in: session)
+        case .current: return
+        case .outdated: cause = "was made from rules that have since been replaced, so it would undo the later changes"
+        case .doubtful: cause = "is older than version \(active.version), so it would undo that version's changes"
         }
+        let rollback = "renclave rules propose \(file.shellWord) --replace \(identifier)"
+        throw CommandFailure.refused(
+            "\(file) \(cause). Nothing was proposed.",
+            details: [
+                .hint(RulesProposal.howToStartAgain),
+                .init(label: "note", text: "To undo those changes on purpose: \(rollback)"),
+            ])
     }
 
     /// The active rules, adjusted to the present members.

@@ -42,7 +42,7 @@ struct RulesEditOptions: ParsableArguments {
 
     func draft(in session: CommandSession) async throws -> RulesDraft {
         if propose {
-            var draft = try await Proposer(proposing, in: session).draft()
+            var draft = try await Proposer(proposing, reading: reading, in: session).draft()
             draft.hintOptions = ["--propose"] + (proposing.member.alias.map { ["--as", $0] } ?? [])
             return draft
         }
@@ -85,7 +85,7 @@ struct RulesEditOptions: ParsableArguments {
     }
 
     private func submit(_ draft: inout RulesDraft, with key: CallerKeyFile?, in session: CommandSession) async throws {
-        let proposer = try await Proposer(proposing, in: session)
+        let proposer = try await Proposer(proposing, reading: reading, in: session)
         let rules = try proposer.finish(&draft)
         if let expiry = rules.objectionsToEnd(in: session).first {
             throw CommandFailure.failed(

@@ -99,7 +99,9 @@ struct RulesApproveCommand: ToolCommand {
         }
         guard standing?.key != nil else { return }
         try await approving.resuming.requireNone(
-            of: WaitingRemovals(resumingUnder: rules, at: address, under: manifest, in: session))
+            of: WaitingRemovals(
+                resumingUnder: rules, at: address, under: manifest, file: own.savedFile(in: session)?.file, in: session)
+        )
     }
 
     /// The freezes that an approval of these rules ends. Rules that have already been active end none.

@@ -142,6 +142,7 @@ struct RulesLoadCommand: ToolCommand {
     var file: String
 
     @OptionGroup var resuming: ResumingOptions
+    @OptionGroup var unread: UnreadLogOptions
     @OptionGroup var accepted: AttestationOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
@@ -203,10 +204,15 @@ struct RulesLoadCommand: ToolCommand {
     ) async throws {
         let saved = try own.savedManifests(in: session)
         try await Restore(under: saved.isEmpty ? [members] : saved, at: client.address, accepted, in: session)
-            .requireLatest(approved)
-        guard resumes, try await EnclaveStanding.ask(client).isFrozen else { return }
+            .requireLatest(approved, allowingUnreadLog: unread.allowUnreadLog)
+        guard try await EnclaveStanding.ask(client).isFrozen else { return }
+        // Any higher version ends a freeze in the released form.
+        let freezes = await FleetProof(at: client.address, under: members, in: session).freezes
+        guard resumes || freezes.openVoidedVersion != nil else { return }
         try await resuming.requireNone(
-            of: WaitingRemovals(resumingUnder: approved.rules, at: client.address, under: members, in: session))
+            of: WaitingRemovals(
+                resumingUnder: approved.rules, at: client.address, under: members,
+                file: own.savedFile(in: session)?.file, in: session))
     }
 }
 

@@ -136,7 +136,8 @@ struct StatusPage {
         case .waitingForBootInstruction, .waitingForQuorumShards: "members run renclave unlock"
         case .waitingForForwardedKey: "renclave forward copies the key from another enclave"
         case .unrecoverableError: "restart the enclave, then load the key again"
-        case .applicationReady where enclave.freeze != nil: "to resume, members run renclave unfreeze"
+        case .applicationReady where enclave.freeze != nil:
+            "members settle any proposals in renclave inbox, and only then run renclave unfreeze"
         case .applicationReady where enclave.hasExpiredRules: "a member runs renclave rules renew --propose"
         case .applicationReady where enclave.lacksRules && (enclave.lowestRulesVersion ?? 0) > 0:
             "a member runs renclave unlock, or renclave rules renew --propose if the rules have expired"
