@@ -29,6 +29,8 @@ package struct DailyRules {
         package var dailyFees: String?
         /// What approvers may pay in a day, in addition to ``daily``; nil to let them approve anything.
         package var ceiling: String?
+        /// Whether approvers may approve anything behind an added limit, even if no other rule lets them.
+        package var waivesCeiling = false
         /// nil for the derived wallets of ``seedType``.
         package var wallet: Names.KnownWallet?
         var seedType = "hot"

@@ -118,13 +118,14 @@ extension RulesDraft {
         remarkOnApprovers(usual, of: "\(name), ceiling")
     }
 
-    /// Lets approvers sign anything, unless that gets past a ceiling, or past allowlists that bind them so far.
+    /// Lets approvers sign anything if they already can elsewhere, or if the author asks for it. It never gets past a
+    /// ceiling, or past allowlists that bind them so far.
     private mutating func addFallback(behind daily: DailyRules, caller: String, _ usual: UsualApprovers) {
         let approversPayAnyone = before.rules.contains {
             $0.kind.reliesOnApprovers && $0.kind.allowsTransactions && $0.receivers.payees == nil
         }
-        guard before.ceilings(around: daily.scope(for: caller)).isEmpty, approversPayAnyone || !daily.hasAllowlist
-        else {
+        let isAskedFor = daily.terms.waivesCeiling && !daily.hasAllowlist
+        guard before.ceilings(around: daily.scope(for: caller)).isEmpty, approversPayAnyone || isAskedFor else {
             return remarks.append(
                 "Note: No rule was added for payments above the new limit. To let approvers pay more, use --ceiling.")
         }

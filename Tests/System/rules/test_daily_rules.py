@@ -138,7 +138,7 @@ def test_new_recipients_on_solana_and_tron_are_paid_up_to_the_limit(trial, insta
     wallet = new_wallet(trial, instance, members)
     for command, chain in ("new", first(stack)), ("add limit", added(stack)):
         trial.run(instance.url, f"renclave rules {command} --chain {chain.name} --token {chain.token.lower()} "
-                                f"--daily 500 --wallet hot.wallet; {LOAD}")
+                                f"--daily 500 --no-ceiling --wallet hot.wallet; {LOAD}")
         chain.address, node = wallet.call("/derive-address", chain=chain.name)["address"], chain.node.url
         chain.fund()
         pay = f"renclave send --to {chain.ann} --node {chain.name}={node} --wallet hot.wallet --caller payouts.pem"

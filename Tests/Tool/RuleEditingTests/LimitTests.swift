@@ -109,6 +109,17 @@ struct LimitTests {
         #expect(after.rules.count == before.rules.count + 1 && after.warnings(ofCeilingsLostSince: before).isEmpty)
     }
 
+    @Test("approvers who have a ceiling may approve anything on a new chain only if that is asked for")
+    func newChain() throws {
+        for waivesCeiling in [false, true] {
+            var onMainnet = try RandomEdit.terms()
+            onMainnet.paysAnyone = true
+            onMainnet.waivesCeiling = waivesCeiling
+            let rules = try add(onMainnet, to: EditedRules(terms())).rules
+            #expect(rules.contains { $0.name.hasPrefix("anything else") } == waivesCeiling)
+        }
+    }
+
     @Test("a mistyped contract is refused as such, and isn't taken for the coin with its ceiling")
     func mistypedContract() throws {
         let file = try EditedRules(terms("ETH"))

@@ -66,6 +66,7 @@ struct DailyLimitOptions: ParsableArguments {
         guard var terms = try asset.terms(among: names, in: session) else { return nil }
         if let ceiling { try DailyAssetOptions.requireOneReading(of: ceiling, in: "--ceiling") }
         terms.ceiling = ceiling
+        terms.waivesCeiling = noCeiling
         if let word = wallets.first, !MemberFiles.exists(word), let known = names.wallet(named: word) {
             try await asset.sources(in: session).requireSameWallet(as: known)
             terms.wallet = known
