@@ -9,7 +9,7 @@ import Synchronization
 
 /// Each version of the rules that an enclave of the fleet has held, with its approvals. The audit log has only their
 /// hashes. Nothing here is trusted: readers verify the approvals. It also tells the lock which callers have
-/// been removed.
+/// been removed, or have a new key.
 ///
 /// As an actor, it blocks at most one thread on the disk.
 actor RulesHistory: StoreHolder {
@@ -42,7 +42,7 @@ actor RulesHistory: StoreHolder {
         self.index = index
         // The ports open before the enclave has been asked.
         var access = CallerAccess(ended: store.files?.endedTokens.content ?? EndedTokens())
-        access.suspend(index.latestRemovals)
+        access.suspend(index.latestRemovals, keys: index.latestKeys)
         lock.callers.withLock { [access] in $0 = access }
     }
 
@@ -59,7 +59,11 @@ actor RulesHistory: StoreHolder {
     func note(_ info: EnclaveInfo?, of enclave: any EnclaveAccess) async {
         guard file != nil else { return }
         saveRules()
-        tellLock(own: await record(info, of: enclave))
+        let own = await record(info, of: enclave)
+        tellLock(own: own)
+        guard own != nil, let freezes = info?.freezes else { return }
+        let tokens = lock.holders
+        lock.callers.withLock { $0.note(isFrozen: freezes.isFrozen, among: tokens) }
     }
 
     /// - Returns: the enclave's rules; nil if it has none, or doesn't respond.
@@ -82,12 +86,12 @@ actor RulesHistory: StoreHolder {
         if let told, told.own == own?.hash, told.count == index.lines.count { return }
         told = (own?.hash, index.lines.count)
         guard let own else {
-            let removals = index.latestRemovals
-            return lock.callers.withLock { $0.suspend(removals) }
+            let (removals, keys) = (index.latestRemovals, index.latestKeys)
+            return lock.callers.withLock { $0.suspend(removals, keys: keys) }
         }
         let (removals, tokens) = (index.removals(under: own), lock.holders)
         let before = lock.callers.withLock { $0.ended }
-        lock.callers.withLock { $0.end(removals, among: tokens) }
+        lock.callers.withLock { $0.end(removals, keys: own.keys, among: tokens) }
         if lock.callers.withLock({ $0.ended }) != before { saveEndedTokens() }
     }
 

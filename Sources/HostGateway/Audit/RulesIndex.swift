@@ -15,6 +15,7 @@ struct RulesIndex: Sendable {
         let number: Int64
         /// Their names.
         let callers: [String]
+        let keys: CallerAccess.Keys
         /// Of the whole line. A gateway can't verify approvals, so forged ones must not keep the real ones out.
         let hash: [UInt8]
 
@@ -28,6 +29,14 @@ struct RulesIndex: Sendable {
             // An enclave accepts no rules whose callers can't be read.
             let listed = (try? body.required("callers").elements(atMost: 256)) ?? []
             callers = listed.compactMap { try? $0.object().required("name").string() }.filter(\.isPlainName)
+            var keys: CallerAccess.Keys = [:]
+            for caller in listed {
+                guard let name = try? caller.object().required("name").string(), name.isPlainName,
+                    let point = try? caller.object().required("public_key").hex(), point.count > 32
+                else { continue }
+                keys[name] = Array(point[1...32])
+            }
+            self.keys = keys
             hash = line.sha256
         }
 
@@ -68,6 +77,9 @@ struct RulesIndex: Sendable {
 
     /// The same for the highest version.
     var latestRemovals: CallerAccess.Removals { lines.last.map { removals(under: $0.version) } ?? [:] }
+
+    /// Those of the highest version.
+    var latestKeys: CallerAccess.Keys { lines.last?.version.keys ?? [:] }
 
     /// The positions of the versions that only a peer has.
     func missing(among theirs: [[UInt8]]) -> [Int] { theirs.indices.filter { !hashes.contains(theirs[$0]) } }

@@ -172,8 +172,11 @@ final class GatewayLock: ServiceLifecycle.Service {
 
 extension RequestError {
     static let removedCaller = RequestError(
-        .badToken, message: "This access token no longer works, because the members removed its caller from the rules.",
-        hint: "ask the gateway's operator for a new token with the name of your caller")
+        .badToken,
+        message: "This access token no longer works, because the members removed its caller or replaced its key.",
+        hint: "ask the gateway's operator for a new token with the name of your caller. On a server, they run sudo "
+            + "renclave server invite NAME --renew, and you pass that invitation to renclave join, which keeps your key"
+    )
 
     static let tokenRequired = RequestError(
         .tokenRequired, message: "This call requires an access token.",

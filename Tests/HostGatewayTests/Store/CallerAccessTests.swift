@@ -78,6 +78,41 @@ struct CallerAccessTests {
         #expect(!access.refuses(old))
     }
 
+    private static func keys(_ byte: UInt8) -> CallerAccess.Keys { ["payouts": [UInt8](repeating: byte, count: 32)] }
+
+    @Test("a new key ends the caller's token, also across a restart, and the next token works")
+    func replacedKey() throws {
+        var access = CallerAccess()
+        access.end([:], keys: Self.keys(1), among: [old])
+        #expect(!access.refuses(old))
+        let lines = access.ended.lines
+        access = CallerAccess(ended: try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst()))))
+        access.end([:], keys: Self.keys(2), among: [old])
+        access.end([:], keys: Self.keys(2), among: [old, renewed])
+        #expect(access.refuses(old) && !access.refuses(renewed))
+    }
+
+    @Test("a token that was issued during a freeze outlives one new key", arguments: [true, false])
+    func issuedDuringFreeze(isStillFrozen: Bool) {
+        var access = CallerAccess()
+        access.end([:], keys: Self.keys(1), among: [old])
+        access.note(isFrozen: true, among: [old])
+        access.note(isFrozen: isStillFrozen, among: [old, renewed])
+        access.end([:], keys: Self.keys(2), among: [old, renewed])
+        #expect(access.refuses(old) && access.refuses(renewed) != isStillFrozen)
+        access.end([:], keys: Self.keys(3), among: [renewed])
+        #expect(access.refuses(renewed))
+    }
+
+    @Test("a new key that only a peer has shown ends no token for good")
+    func keyOfPeer() {
+        var access = CallerAccess(ended: EndedTokens(keys: Self.keys(1)))
+        access.suspend([:], keys: Self.keys(2))
+        #expect(access.refuses(old))
+        access.end([:], keys: Self.keys(1), among: [old])
+        #expect(!access.refuses(old))
+    }
+
     @Test("a damaged file revokes the name's tokens again")
     func damaged() throws {
         let ended = accessAfterRemoval().ended

@@ -5,7 +5,7 @@
 import hashlib
 import json
 
-from instances import ask, find_executables
+from instances import ask, find_executables, wait_until
 from invited import Invited, invitation
 from json_servers import HostileGateway
 from servers import ServerInstance
@@ -20,13 +20,14 @@ def words_option(*all_words):
 
 
 class Team:
-    """Each token is its owner's name. `words` has what each person's own screen has shown.
+    """Each first token is its owner's name. `words` has what each person's own screen has shown.
 
     In a copy of another team's folder, the people continue with their keys and profiles.
     """
 
     def __init__(self, folder, stack):
         self.folder, self.words, self.tokens = folder, {}, folder / "tokens"
+        self.renewed = {}
         folder.mkdir(exist_ok=True)
         self.admit(*ROLES)
         settings = {"API_TOKENS_FILE": str(self.tokens), "AUDIT_FILE": str(folder / "audit.jsonl")}
@@ -49,16 +50,26 @@ class Team:
         self.people[name].profile.write_text(json.dumps(profile))
 
     def admit(self, *names):
-        self.tokens.write_text("".join(f"{name} {ROLES[name]} {hashlib.sha256(name.encode()).hexdigest()}\n"
-                                       for name in names))
+        self.tokens.write_text("".join(
+            f"{name} {ROLES[name]} {hashlib.sha256(self.token(name).encode()).hexdigest()}\n" for name in names))
+
+    def token(self, name):
+        return self.renewed.get(name, name)
+
+    def renew_revoked(self, name):
+        """Wait until the gateway has revoked this caller's token, and replace it as the operator would."""
+        wait_until("the token is revoked", lambda: self.call(name, "/uploads")[1].get("reason") == "bad_token")
+        self.renewed[name] = f"{self.token(name)}-renewed"
+        self.admit(*ROLES)
+        wait_until("the new token works", lambda: self.call(name, "/uploads")[0] == 200)
 
     def invitation(self, name):
-        return invitation(self.gateway.url, name, name=name, role=ROLES[name])
+        return invitation(self.gateway.url, self.token(name), name=name, role=ROLES[name])
 
     def call(self, name, path, body=None):
         """Past the corrupt gateway."""
         status, _, answer = ask(self.instance.port, "POST" if body else "GET", path, body and json.dumps(body),
-                                {"Authorization": f"Bearer {name}"})
+                                {"Authorization": f"Bearer {self.token(name)}"})
         return status, json.loads(answer)
 
     def uploads(self):

@@ -71,6 +71,8 @@ def safe(team, node, stack):
     team.run("alice", "rules", "add", "caller", "payouts", "--replace", "--words", words, "--propose", "--approve",
              "--lift-freeze")
     approve_proposal(team, "bob", "--lift-freeze")
+    team.renew_revoked("payouts")
+    join_caller(team, "alice")
     team.run("payouts", "payments", "confirm", "--wallet", "hot", "--node", node.url, "--yes")
     pay(team, node, "before", 100)
 
@@ -89,6 +91,7 @@ def new_server(safe, stack, has_log=False):
         shutil.copytree(safe / "log", folder)
     team = Team(folder, stack)
     if has_log:
+        team.renew_revoked("payouts")
         team.instance.use_another_build()
         team.instance.reboot(is_planned=True)
     for name in SURVIVORS:
@@ -215,6 +218,8 @@ def test_a_key_under_an_existing_name_is_compared(team):
     assert "replace the key of payouts" in team.run("payouts", "status")
     team.run("alice", *add, "--replace", "--words", "other words", code=1)
     agree(team, "alice", "bob", *add[1:], "--replace", "--words", words)
+    team.renew_revoked("payouts")
+    assert join_caller(team, "alice") == words, "the new invitation keeps the new key"
     assert "--replace" not in team.run("alice", "status")
     assert ETHEREUM.address in team.run("payouts", "wallet", "address", "hot", "--chain", "base")
 

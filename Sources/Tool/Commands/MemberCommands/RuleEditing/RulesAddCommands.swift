@@ -44,7 +44,7 @@ struct RulesAddCallerCommand: ToolCommand {
         help: ArgumentHelp("The public key printed by renclave caller create, instead of NAME.pem.", valueName: "hex"))
     var publicKey: String?
 
-    @Flag(help: "Replace the key of an existing caller. Its rules stay as they are.")
+    @Flag(help: "Replace the key of an existing caller, and revoke its token. Its rules stay as they are.")
     var replace = false
 
     @OptionGroup var comparison: ComparisonOptions
@@ -81,7 +81,13 @@ struct RulesAddCallerCommand: ToolCommand {
         let sources = RulesSources(comparison: comparison, session: session)
         let other = try await sources.key(otherThan: known, given: publicKey)
         guard !replace else {
-            if let other { return draft.replaceKey(of: try sources.confirmed(other)) }
+            if let other {
+                draft.replaceKey(of: try sources.confirmed(other))
+                return session.output.remark(
+                    "Note: The new key also revokes the caller's token, unless that was issued during the current "
+                        + "freeze. Once the rules are active, renew it on the server: sudo renclave server invite "
+                        + "\(name.shellWord) --renew")
+            }
             guard publicKey == nil, comparison.words.isEmpty else { return }
             throw CommandFailure.failed(
                 "There is no new key for \(name.quoted), here or at the gateway. Nothing was changed.",
