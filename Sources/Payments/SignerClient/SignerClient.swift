@@ -210,13 +210,13 @@ package struct SignerClient: Sendable {
 
     /// Lets the signer take new ids again.
     ///
-    /// - Parameter gaps: an earlier refusal, if the operator accepts the gaps that it names.
+    /// - Parameter refusals: earlier ones, if the operator accepts the gaps or the access that they name.
     package func confirm(
-        lacking: LackingTransactions?, accepting gaps: SignerRefusal?
+        lacking: LackingTransactions?, accepting refusals: [SignerRefusal]
     ) async throws -> ConfirmedAddresses {
         let order = ConfirmationOrder {
             $0.lacking = lacking
-            $0.accept = gaps?.sentence
+            $0.accept = refusals.isEmpty ? nil : refusals.map(\.sentence).joined(separator: " ")
         }
         return try await patience.retrying { try await signer.confirm(order) }
     }

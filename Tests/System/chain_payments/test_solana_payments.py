@@ -66,7 +66,7 @@ def test_a_wallet_with_a_token_delegate_pays_only_after_a_confirmation_that_name
     data[72:108], data[121:129] = struct.pack("<I32s", 1, bytes(key(solana.stranger))), struct.pack("<Q", DOLLAR)
     chain.set_account(address, Account(account.lamports, bytes(data), account.owner))
     assert payer.order("invoice", "1 SOL")["reason"] == "needs_confirmation" and not payer.gateway.signed
-    assert f"{solana.stranger} is a delegate of its PYUSD account" in payer.tool("confirm --yes").stderr
+    assert f"{solana.stranger} is a delegate of its PYUSD account" in payer.tool("confirm --yes --accept-shared").stderr
     assert payer.order("invoice", "1 SOL")["state"] == "sent"
 
 

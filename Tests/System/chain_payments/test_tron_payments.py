@@ -76,8 +76,10 @@ def test_an_account_with_a_second_key_pays_only_after_a_confirmation_that_names_
     tron.node.chain.second_keys[to_hex_address(tron.address)] = to_hex_address(tron.stranger)
     refused = payer.run("send 5 USDT --to Ann --id invoice --yes", 1).stderr
     assert tron.stranger in refused and "anyway, run: renclave payments confirm" in refused
+    refused = payer.tool("confirm --yes", 1).stderr
+    assert tron.stranger in refused and "--accept-shared" in refused
     assert payer.order("invoice", "5 USDT")["reason"] == "needs_confirmation" and not payer.gateway.signed
-    confirmed = payer.tool("confirm --yes")
+    confirmed = payer.tool("confirm --yes --accept-shared")
     assert tron.stranger in confirmed.stderr and f"Confirmed for {tron.address}" in confirmed.stdout
     payer.kill()
     assert payer.start().order("invoice", "5 USDT")["state"] == "sent"

@@ -4,6 +4,7 @@
 import Contract
 import Networks
 import NodeAccess
+import SignerAPI
 import Testing
 import TextFormats
 
@@ -14,6 +15,17 @@ import TextFormats
 struct OutsideAccessTests {
     private let wallet = [UInt8](repeating: 1, count: 32)
     private let other = [UInt8](repeating: 2, count: 32)
+
+    @Test("a confirmation lets a shared address pay only if it names that very access")
+    func consent() throws {
+        let ann = OutsideAccess(sentence: "Ann has a key.", isStopped: true)
+        let ben = OutsideAccess(sentence: "Ben has a key.", isStopped: true)
+        let refusal = try #require(throws: SignerError.self) { try OutsideAccess.requireConsent(to: [ann], in: "") }
+        #expect(refusal.sentence.hasPrefix(ann.sentence))
+        try OutsideAccess.requireConsent(to: [ann], in: refusal.sentence)
+        #expect(throws: SignerError.self) { try OutsideAccess.requireConsent(to: [ann, ben], in: refusal.sentence) }
+        try OutsideAccess.requireConsent(to: [OutsideAccess(sentence: ben.sentence, isStopped: false)], in: "")
+    }
 
     @Test(
         "on Tron, other keys count once their weights reach the owner's threshold without our own",

@@ -8,6 +8,7 @@ import Networks
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
+import Primitives
 import SignerAPI
 import Synchronization
 import TextFormats
@@ -18,6 +19,29 @@ import TextFormats
 /// The addresses that are known to be past that question, so that their payments cost no lookup.
 final class TouchedAddresses: Sendable {
     let known = Mutex<Set<Address>>([])
+}
+
+/// Who else can move one address's money.
+struct OutsideAccess {
+    let sentence: String
+    /// Whether the address waits for a confirmation, which would let it pay.
+    let isStopped: Bool
+
+    /// Another address, or another party, has another one.
+    private var id: String { Hex.encode(Array(SHA256.digest(Array(sentence.utf8)).prefix(8))) }
+
+    /// Refuses a confirmation that would let a shared address pay, unless it names that very access.
+    ///
+    /// - Parameter accepted: a text with IDs, such as the earlier refusal.
+    static func requireConsent(to all: [OutsideAccess], in accepted: String) throws(SignerError) {
+        let stopped = all.filter(\.isStopped)
+        guard !stopped.allSatisfy({ accepted.contains($0.id) }) else { return }
+        let (sentences, ids) = (stopped.map(\.sentence), stopped.map(\.id))
+        throw SignerError(
+            .needsConfirmation, "\(sentences.joined(separator: " ")) Access IDs: \(ids.joined(separator: ", ")).",
+            hint: "to pay from there anyway, repeat the call with this error in accept",
+            field: SignerRefusal.outsideAccessField)
+    }
 }
 
 extension ChainService {

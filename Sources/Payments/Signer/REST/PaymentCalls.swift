@@ -75,17 +75,23 @@ struct PaymentCalls: PaymentService {
 
     /// It reads the audit log first. Other signers may send for some of the addresses.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
+        _ = try payments.journal.requireTerm()
+        var accounts: [(chain: any PayingChain, payer: Payer, access: OutsideAccess?)] = []
+        for (chain, payer) in payments.accounts {
+            var access: OutsideAccess?
+            if let sentence = try await chain.outsideAccess(to: payer) {
+                let canPay = (try? await chain.check(payer)) != nil
+                access = OutsideAccess(sentence: sentence, isStopped: !canPay)
+            }
+            accounts.append((chain, payer, access))
+        }
+        let shared = accounts.compactMap { $0.access }
+        try OutsideAccess.requireConsent(to: shared, in: order.accept ?? "")
+        let warnings = shared.filter { !$0.isStopped }.map(\.sentence)
         let ended = try await payments.confirmLog(accepting: GapID.all(in: order.accept ?? ""))
         var confirmed: [ConfirmedAddress] = []
-        var accounts: [(chain: any PayingChain, payer: Payer, access: String?)] = []
-        for (chain, payer) in payments.accounts {
-            accounts.append((chain, payer, try await chain.outsideAccess(to: payer)))
-        }
-        let warnings = accounts.compactMap { $0.access }
-        // Shared addresses come last, so that another's error doesn't hide the warning for one that is confirmed.
-        let ordered = accounts.filter { $0.access == nil } + accounts.filter { $0.access != nil }
         var inUse: SignerError?
-        for (chain, payer, access) in ordered {
+        for (chain, payer, access) in accounts {
             do {
                 let doubt = chain.context.nodes.expectedChain.flatMap {
                     ended[AccountName(chain: $0, address: payer.address)]

@@ -17,7 +17,7 @@ package struct ConfirmationOrder: APIObject {
             "What to do with transactions that the node doesn't have."),
         Member(
             \.accept, "accept", Text().optional,
-            "The error that named the missing parts of the audit log, or its gap IDs, to accept them."),
+            "The errors that named missing parts of the audit log or others' access, or their IDs, to accept them."),
     ]
 
     package init() {}
@@ -36,7 +36,7 @@ package struct ConfirmedAddresses: APIObject {
             "The confirmed addresses. Empty if none needed confirmation."),
         Member(
             \.warnings, "warnings", List(Text()).optional,
-            "One for each address whose money others can move outside the rules."),
+            "One for each address that already pays, although others can move its money outside the rules."),
     ]
 
     package init() {}

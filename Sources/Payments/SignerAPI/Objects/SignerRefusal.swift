@@ -94,6 +94,9 @@ package struct SignerRefusal: Error, Sendable {
     /// Whether a confirmation must name this very error.
     package var isOfMissingLog: Bool { fields.field == Self.missingLogField }
 
+    /// Whether others can move the sender's money. A confirmation must name them.
+    package var isOfOutsideAccess: Bool { needsConfirmation && fields.field == Self.outsideAccessField }
+
     /// Whether the other payments of a list can still pass.
     package var isOfOnePayment: Bool {
         let ofRules: [Reason?] = [

@@ -144,7 +144,7 @@ struct PaymentsConfirmCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm", abstract: "Let a signer accept new IDs when its journal doesn't match the chain.",
         discussion: SignerAccessOptions.doubt
-            + " This also names anyone else who can move an address's money, and lets that address pay anyway.")
+            + " This also names anyone else who can move an address's money, and asks whether to pay from it anyway.")
 
     @Flag(help: "What to do with transactions that the node doesn't have.")
     var lacking: LackingTransactions?
@@ -154,6 +154,9 @@ struct PaymentsConfirmCommand: ToolCommand {
 
     @Flag(help: "Confirm even if a part of the audit log is missing. --yes doesn't imply this.")
     var acceptGaps = false
+
+    @Flag(help: "Confirm even if others can move an address's money. --yes doesn't imply this.")
+    var acceptShared = false
 
     @Flag(help: "Print one JSON object: confirmed.")
     var json = false
@@ -165,20 +168,7 @@ struct PaymentsConfirmCommand: ToolCommand {
         if !yes { session.output.remark(SignerAccessOptions.doubt) }
         try Confirmation.ask("Have you checked this?", isGiven: yes, in: session)
         let answer = try await signer.withClient(in: session) { client in
-            do {
-                return try await client.confirm(lacking: lacking, remarkingOn: session.output)
-            } catch let refusal as SignerRefusal where refusal.isOfMissingLog {
-                guard acceptGaps || !yes else {
-                    throw CommandFailure.failed(
-                        refusal.sentence,
-                        hint:
-                            "Start any instance that is down. If a log is lost for good, check the payments from that "
-                            + "time on the chain, and add --accept-gaps.")
-                }
-                session.output.remark(refusal.sentence)
-                try Confirmation.ask("Have you checked the payments from that time?", isGiven: acceptGaps, in: session)
-                return try await client.confirm(lacking: lacking, accepting: refusal, remarkingOn: session.output)
-            }
+            try await confirm(through: client, accepting: [], in: session)
         }
         let lines = answer.confirmed.map {
             "Confirmed for \($0.address), which now accepts new payment IDs again. The "
@@ -188,6 +178,37 @@ struct PaymentsConfirmCommand: ToolCommand {
             ? session.output.json(answer.json.line)
             : session.output.lines(lines.isEmpty ? ["There is nothing to confirm."] : lines)
         return .done
+    }
+
+    /// It asks once about shared addresses, and once about the audit log. What changes after that is an error.
+    private func confirm(
+        through client: SignerClient, accepting accepted: [SignerRefusal], in session: CommandSession
+    ) async throws -> ConfirmedAddresses {
+        do {
+            return try await client.confirm(lacking: lacking, accepting: accepted, remarkingOn: session.output)
+        } catch let refusal as SignerRefusal {
+            if refusal.isOfOutsideAccess, !accepted.contains(where: \.isOfOutsideAccess) {
+                try ask(
+                    "Pay from there anyway?", about: refusal, isGiven: acceptShared,
+                    hint: "Nothing was confirmed. To pay from there anyway, add --accept-shared.", in: session)
+            } else if refusal.isOfMissingLog, !accepted.contains(where: \.isOfMissingLog) {
+                try ask(
+                    "Have you checked the payments from that time?", about: refusal, isGiven: acceptGaps,
+                    hint: "Start any instance that is down. If a log is lost for good, check the payments from that "
+                        + "time on the chain, and add --accept-gaps.", in: session)
+            } else {
+                throw refusal
+            }
+            return try await confirm(through: client, accepting: accepted + [refusal], in: session)
+        }
+    }
+
+    private func ask(
+        _ question: String, about refusal: SignerRefusal, isGiven: Bool, hint: String, in session: CommandSession
+    ) throws {
+        guard isGiven || !yes else { throw CommandFailure.failed(refusal.sentence, hint: hint) }
+        session.output.remark(refusal.sentence)
+        try Confirmation.ask(question, isGiven: isGiven, in: session)
     }
 }
 
@@ -210,9 +231,9 @@ extension LackingTransactions: EnumerableFlag {
 
 extension SignerClient {
     func confirm(
-        lacking: LackingTransactions? = nil, accepting gaps: SignerRefusal? = nil, remarkingOn output: CommandOutput
+        lacking: LackingTransactions? = nil, accepting refusals: [SignerRefusal] = [], remarkingOn output: CommandOutput
     ) async throws -> ConfirmedAddresses {
-        let answer = try await confirm(lacking: lacking, accepting: gaps)
+        let answer = try await confirm(lacking: lacking, accepting: refusals)
         for warning in answer.warnings ?? [] { output.remark("Warning: \(warning)") }
         return answer
     }

@@ -269,9 +269,8 @@ struct SendCommand: ToolCommand {
     /// Only a person may vouch for the journal: `--yes` would turn a lost journal into a second payment of the list.
     private func clear(_ obstacle: SignerRefusal, through client: SignerClient, in session: CommandSession) async throws
     {
-        guard obstacle.needsConfirmation, !obstacle.isOfMissingLog, session.input.isTerminal, !yes else {
-            throw obstacle
-        }
+        let isOfJournal = obstacle.needsConfirmation && !obstacle.isOfMissingLog && !obstacle.isOfOutsideAccess
+        guard isOfJournal, session.input.isTerminal, !yes else { throw obstacle }
         for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
         try Confirmation.ask("Have you checked this?", isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)

@@ -96,7 +96,7 @@ struct SignerAccessOptions: ParsableArguments {
     func failure(_ refusal: SignerRefusal) -> CommandFailure {
         guard refusal.needsConfirmation, !refusal.isOfMissingLog else { return refusal.failure(at: .now) }
         let condition =
-            refusal.fields.field == SignerRefusal.outsideAccessField
+            refusal.isOfOutsideAccess
             ? "To pay from this address anyway" : "If none of them has paid an ID that you might send again"
         return .failed(refusal.sentence, hint: "\(condition), run: renclave payments confirm\(repeated)")
     }
