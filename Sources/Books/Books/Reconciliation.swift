@@ -158,6 +158,7 @@ package struct Reconciliation: Sendable {
         let start = stops.min() ?? since
         period = start..<max(start + 1, terms.until ?? max(Moment.now.milliseconds, span.upperBound + 1))
         if reach == .lastEntry, period.upperBound > span.upperBound { endOfGivenLogs = span.upperBound }
+        reportUnstatedStart(at: span.lowerBound)
         reportChainsWithoutNode()
         reportGapsInScope()
         checkGovernance()
@@ -208,6 +209,22 @@ package struct Reconciliation: Sendable {
             reportReach(of: finalized, in: &books, isFirst: earlier == nil)
         }
         return books
+    }
+
+    /// Only the server says where its log begins. Nonces don't show every earlier outflow, and only EVM has them.
+    ///
+    /// A trial's log can be forged anyway, as each of its results says.
+    private mutating func reportUnstatedStart(at start: Int64) {
+        guard terms.since == nil, !scope.isTrial else { return }
+        let unstated = chains.filter { $0.history != nil }.map(\.chain).filter { chain in
+            terms.firstBlocks[chain] == nil && terms.continued?.chains[chain.word] == nil
+        }
+        for chain in unstated {
+            let sentence =
+                "\(chain): The check starts where the audit log begins, at \(Moment(milliseconds: start).text), so it "
+                + "would miss a theft whose log was erased. Specify the start yourself, with --since or --month."
+            report(Finding(.uncheckable, sentence, chain: chain.word))
+        }
     }
 
     /// A period without blocks, or a node that has stopped, must not look clean.

@@ -31,10 +31,11 @@ struct GeneratedMonthTests {
     }
 
     private func reconcile(
-        _ month: GeneratedMonth, calls: Int = .max, slices: SliceStore = SliceStore(), cutAfter count: Int? = nil
+        _ month: GeneratedMonth, calls: Int = .max, slices: SliceStore = SliceStore(), cutAfter count: Int? = nil,
+        hasStart: Bool = true
     ) async throws -> Reconciliation {
         var terms = Reconciliation.Terms()
-        terms.since = ModelChain.time(ofBlock: month.firstBlock)
+        terms.since = hasStart ? ModelChain.time(ofBlock: month.firstBlock) : nil
         terms.until = ModelChain.time(ofBlock: month.chain.blocks.count - 1)
         terms.slices = slices
         let (base, tron) = (try #require(ChainName("base")), try #require(ChainName("tron")))
@@ -65,6 +66,13 @@ struct GeneratedMonthTests {
         let month = GeneratedMonth(seed: seed)
         let findings = try await reconcile(month).chains.flatMap(\.findings)
         #expect(Set(findings.map(\.kind)) == (month.usesAllowance ? [.doubtful] : []), "\(findings)")
+    }
+
+    @Test("a check that takes its start from the log is never clean", arguments: [true, false])
+    func unstatedStart(hasStart: Bool) async throws {
+        let findings = try await reconcile(GeneratedMonth(seed: 0), hasStart: hasStart).findings
+        let isReported = findings.contains { $0.kind == .uncheckable && $0.sentence.contains("--since or --month") }
+        #expect(isReported != hasStart)
     }
 
     @Test("a theft is named, and nothing else is", arguments: GeneratedMonth.Theft.allCases, UInt64(20)..<24)

@@ -17,7 +17,9 @@ struct ReconcileScopeOptions: ParsableArguments {
     var month: String?
 
     @Option(
-        help: ArgumentHelp("Start at this date or time. (default: the start of the logs)", valueName: "time"))
+        help: ArgumentHelp(
+            "Start at this date or time. (default: the start of the logs, which can't give a clean result)",
+            valueName: "time"))
     var since: String?
 
     @Option(help: ArgumentHelp("End before this date or time. (default: the finalized block)", valueName: "time"))
