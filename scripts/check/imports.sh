@@ -71,7 +71,7 @@ allowed_imports() {
     swift package --scratch-path "$work" dump-package |
         jq -r '.targets[] | .name as $name | .dependencies[] | "\($name) \((.byName // .product)[0])"'
     printf '%s\n' '.* (FoundationEssentials|Glibc|Swift|Synchronization)' \
-        '(HostGateway|renclave-host) Dispatch'
+        '(HostGateway|renclave-host|VerifiedLog) Dispatch'
 }
 
 # Begins each line, which is a path below Sources, with its module instead of its group.

@@ -103,7 +103,7 @@ extension GatewayClient {
     }
 
     /// The same as the lines of `AUDIT_FILE.rules`.
-    func forEachKeptLine(_ take: ([UInt8]) throws -> Void) async throws {
+    func forEachKeptLine(_ take: ([UInt8]) async throws -> Void) async throws {
         // Far more than a change each day for ten years. It ends a gateway that never stops.
         for index in 0..<10_000 {
             let answer = try await call(AuditCalls.rules, option: true, value: "\(index)")
@@ -111,7 +111,7 @@ extension GatewayClient {
                 try body[AuditCalls.version]
             }
             guard let kept else { return }
-            try take(kept)
+            try await take(kept)
         }
     }
 

@@ -185,7 +185,7 @@ package struct Signer: Sendable {
 
     /// Those that a signer inside a command doesn't have.
     private func timersOfService(with reporter: Reporter?) async -> [SignerTimer] {
-        var timers = [copier?.timer].compactMap(\.self)
+        var timers = copier?.timers ?? []
         guard let calls = paymentCalls else { return timers }
         timers.append(TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) })
         timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers

@@ -22,7 +22,7 @@ enum TimerName: String {
     /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
     /// while payments change, and otherwise every 2 minutes.
     case auditLog = "audit-log"
-    /// Adds to the copy of the audit log what those readings haven't brought. ``CopySchedule`` then reads every 10
+    /// Writes those readings to the copy of the audit log. While they don't serve it, ``CopySchedule`` reads every 10
     /// seconds. It fetches the rules and the quorum's changes after an entry about them.
     case logCopy = "log-copy"
     /// Posts new events. It backs off after a failure, and doesn't pause while more are waiting.

@@ -39,6 +39,7 @@ def test_a_copy_that_cannot_be_written_raises_an_alert_and_stops_no_payment(paye
     (blocked := folder / "copies").touch()
     payer.start(RENCLAVE_SIGNER_COPY=str(blocked)).pay("rent")
     payer.passes_log()
-    assert payer.metric("audit_copy_current") == 0 and "cannot copy the audit log" in payer.log()
+    payer.until("it reports the failure", lambda: "cannot copy the audit log" in payer.log())
+    assert payer.metric("audit_copy_current") == 0
     blocked.unlink()
     payer.until("it has caught up", lambda: has_paid(blocked, "rent") and payer.metric("audit_copy_current"))

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
+import Dispatch
 import FoundationEssentials
 import ProcessKit
 import Protocol
@@ -113,6 +114,33 @@ struct LogCopyTests {
         let disks: [Int64] = [1 << 30, 10 << 30, 1 << 40]
         let reserves: [Int64] = [512 << 20, 1 << 30, 4 << 30]
         #expect(disks.map(LogCopy.reserve) == reserves)
+    }
+
+    @Test("a disk that hangs is noticed, holds up no task that is cancelled, and later continues")
+    func hung() async throws {
+        let (disk, gate) = (LogCopyDisk(copy), DispatchSemaphore(value: 0))
+        let block: @Sendable () -> Void = { gate.wait() }
+        let waiting = Task { try await disk.run(block) }
+        waiting.cancel()
+        await #expect(throws: CancellationError.self) { try await waiting.value }
+        #expect(disk.unfinishedJob == 0)
+        gate.signal()
+        #expect(try await disk.open() != nil)
+        try await disk.add(log)
+        let outcome = try #require(await disk.close(currentAt: nil, continuingFrom: nil))
+        #expect(outcome.failure == nil && disk.unfinishedJob == nil)
+        #expect(try files() == [lines(log[..<5]), lines(log[5...])])
+    }
+
+    @Test("readings that wait for the disk are dropped before they fill the memory, and leave a mark")
+    func backlog() {
+        var (backlog, reading) = (CopyBacklog(), SharedReading(from: LogPosition()))
+        reading.add(log)
+        backlog.add(reading, at: Moment(milliseconds: 0))
+        let first = backlog.takeAll().map { $0.reading.entries?.count }
+        for _ in 0...SharedReading.mostBytes / reading.byteCount { backlog.add(reading, at: Moment(milliseconds: 0)) }
+        let last = backlog.takeAll().map { $0.reading.entries?.count }
+        #expect(first == [10] && last == [nil])
     }
 
     @Test("the signer reads for it only if the journal's readings don't serve it")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import GatewayAccess
+import GatewayAPI
 import Glibc
 import Session
 import Synchronization
@@ -138,17 +138,16 @@ package final class LogCopy: Sendable {
 
     // MARK: Rules and changes
 
-    /// Saves the quorum's changes that a gateway keeps, and each version of the rules. Readers verify them.
-    package func addRecords(from gateway: GatewayClient, withRules: Bool) async throws {
+    func add(_ uploads: [Upload]) throws {
         try Directory.make(folder)
-        for upload in try await gateway.quorumUploads() {
+        for upload in uploads {
             try requireRoom()
             try LogCompanions.save([upload], in: folder)
         }
-        guard withRules else { return }
-        try await gateway.forEachKeptLine { line in
-            try requireRoom()
-            try LogCompanions.save(rules: line, in: folder)
-        }
+    }
+
+    func add(rules line: [UInt8]) throws {
+        try requireRoom()
+        try LogCompanions.save(rules: line, in: folder)
     }
 }

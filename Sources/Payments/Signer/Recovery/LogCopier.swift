@@ -12,20 +12,26 @@ import TextFormats
 import Timing
 import VerifiedLog
 
-/// Keeps a service's copy of the audit log. An error in writing it never fails a reading for the journal.
+/// Keeps a service's copy of the audit log. Its disk never fails or delays a reading for the journal.
 ///
 /// Usually it takes what the ``LogFollower`` verifies anyway. It reads by itself only while the copy is behind the
 /// journal's bookmark, or no follower reads: after an upgrade or a full disk, on a standby, and without a node.
 final class LogCopier: Sendable {
     private struct State {
         var schedule = CopySchedule()
+        var backlog = CopyBacklog()
+        /// What the disk was last seen working on.
+        var job: (number: Int, since: Instant)?
+        var diskTrouble: String?
         var entriesTrouble: String?
         var recordsTrouble: String?
 
-        var trouble: String? { entriesTrouble ?? recordsTrouble }
+        var trouble: String? { diskTrouble ?? entriesTrouble ?? recordsTrouble }
     }
 
-    private let copy: LogCopy
+    private static let longestJob = Duration.seconds(60)
+
+    private let disk: LogCopyDisk
     private let log: PaymentLog
     private let clock: any SignerClock
     private let monitor: Monitor
@@ -36,7 +42,8 @@ final class LogCopier: Sendable {
         guard options.gate == nil, let directory = options.copyDirectory, let key = client.trust?.manifest.quorumKey,
             let log = options.log?(client.gateway)
         else { return nil }
-        copy = LogCopy(folder: Directory.path(of: LogCopy.name(forKey: key.fingerprint), in: directory))
+        let folder = Directory.path(of: LogCopy.name(forKey: key.fingerprint), in: directory)
+        disk = LogCopyDisk(LogCopy(folder: folder))
         self.log = log.waitingAtRateLimit(on: clock)
         self.clock = clock
         self.monitor = monitor
@@ -46,43 +53,63 @@ final class LogCopier: Sendable {
     /// Whether the last attempt to add to the copy has failed.
     var isBehind: Bool { state.withLock { $0.trouble != nil } }
 
-    var timer: SignerTimer {
-        TimerName.logCopy.timer { [self] in
+    /// The second one still runs while the first waits for the disk.
+    var timers: [SignerTimer] {
+        let copying = TimerName.logCopy.timer { [self] in
+            let waiting = state.withLock { $0.backlog.takeAll() }
+            for (reading, time) in waiting { await write(reading, endedAt: time) }
             await readIfDue()
             await fetchRecordsIfDue()
+        }
+        let watching = TimerName.logCopy.timer { [self] in watchDisk() }
+        return [copying, watching]
+    }
+
+    private func watchDisk() {
+        let (number, now) = (disk.unfinishedJob, clock.instant)
+        update { state in
+            if number != state.job?.number { state.job = number.map { (number: $0, since: now) } }
+            let isHung = state.job.map { $0.since + Self.longestJob <= now } ?? false
+            state.diskTrouble = isHung ? "The copy's disk hasn't responded for a minute." : nil
         }
     }
 
     // MARK: The follower's readings
 
-    /// Takes part in a reading that begins at this position. Call ``finish(_:after:)`` with the writer.
-    ///
-    /// - Returns: nil if that reading can't serve the copy.
-    func join(readingFrom position: LogPosition) -> LogCopyWriter? {
-        let (writer, now) = (openWriter(), clock.instant)
-        guard let writer, writer.position.includes(position) else {
-            writer?.close()
-            update { $0.schedule.recordMissedReading() }
-            return nil
+    /// Keeps a reading for the next round. It never waits.
+    func take(_ reading: SharedReading) {
+        let now = clock.now
+        state.withLock { $0.backlog.add(reading, at: now) }
+    }
+
+    private func write(_ shared: SharedReading, endedAt time: Moment) async {
+        guard let entries = shared.entries, let position = await open() else {
+            return update { $0.schedule.recordMissedReading() }
         }
+        guard position.includes(shared.start) else {
+            await finish(after: nil, at: time)
+            return update { $0.schedule.recordMissedReading() }
+        }
+        let now = clock.instant
         update { $0.schedule.recordSharedReading(at: now) }
-        return writer
+        // The outcome has the failure too.
+        try? await disk.add(entries)
+        await finish(after: shared.end, at: time)
     }
 
     /// - Parameter reading: nil if it was given up for a reason of its own.
-    func finish(_ writer: LogCopyWriter, after reading: LogReading?) {
-        if let reading, let position = reading.position {
-            writer.markAsCurrent(at: clock.now, continuingFrom: reading.isWhole ? LogPosition(position) : nil)
-            if writer.failure == nil {
-                monitor.set(
-                    "renclave_signer_audit_copy_timestamp_seconds", to: clock.now.milliseconds / 1000,
-                    help: "When the signer's copy of the audit log last had the latest entry.")
-            }
+    private func finish(after reading: LogReading?, at time: Moment) async {
+        let end = reading?.position
+        let next = reading?.isWhole == true ? end.flatMap { LogPosition($0) } : nil
+        guard let outcome = await disk.close(currentAt: end == nil ? nil : time, continuingFrom: next) else { return }
+        let failure = outcome.failure?.sentence
+        if end != nil, failure == nil {
+            monitor.set(
+                "renclave_signer_audit_copy_timestamp_seconds", to: time.milliseconds / 1000,
+                help: "When the signer's copy of the audit log last had the latest entry.")
         }
-        writer.close()
-        let (failure, hasMetChange) = (writer.failure?.sentence, writer.hasMetChange)
         update { state in
-            if hasMetChange { state.schedule.recordChange() }
+            if outcome.hasMetChange { state.schedule.recordChange() }
             if failure != nil || reading != nil { state.entriesTrouble = failure ?? reading?.shortfall }
         }
     }
@@ -93,15 +120,15 @@ final class LogCopier: Sendable {
         let began = clock.instant
         guard state.withLock({ $0.schedule.isReadingDue(at: began) }) else { return }
         var isWhole = false
-        if let writer = openWriter() {
+        if let position = await open() {
             let reading: LogReading
             do {
-                reading = try await log.read(into: writer)
+                reading = try await log.read(after: position, into: disk)
             } catch {
                 reading = LogReading(failure: SignerError(error).sentence)
             }
             isWhole = reading.isWhole
-            finish(writer, after: Task.isCancelled ? nil : reading)
+            await finish(after: Task.isCancelled ? nil : reading, at: clock.now)
         }
         let now = clock.instant
         update { $0.schedule.recordOwnReading(isWhole: isWhole, from: began, to: now) }
@@ -113,7 +140,7 @@ final class LogCopier: Sendable {
         guard due != .none else { return }
         var trouble: String?
         do {
-            try await copy.addRecords(from: log.gateway, withRules: due == .changesAndRules)
+            try await disk.addRecords(from: log.gateway, withRules: due == .changesAndRules)
         } catch {
             guard !Task.isCancelled else { return }
             trouble = SignerError(error).sentence
@@ -125,10 +152,13 @@ final class LogCopier: Sendable {
         }
     }
 
-    private func openWriter() -> LogCopyWriter? {
+    /// - Returns: the copy's position; nil if it can't be written now.
+    private func open() async -> LogPosition? {
+        guard !Task.isCancelled else { return nil }
         do {
-            return try copy.openWriter()
+            return try await disk.open()
         } catch {
+            guard !Task.isCancelled else { return nil }
             let trouble = SignerError(error).sentence
             update { $0.entriesTrouble = trouble }
             return nil

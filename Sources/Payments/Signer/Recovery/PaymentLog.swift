@@ -43,7 +43,7 @@ package struct PaymentLog: Sendable {
     /// - Parameters:
     ///   - position: from an earlier reading; nil for the whole log.
     ///   - caller: the signer's, whose entries count for every address.
-    ///   - copier: also gets the entries, if its copy has all earlier ones.
+    ///   - copier: gets the entries afterwards.
     func read(
         after position: JSONValue?, of accounts: [AccountName], caller: String?, copier: LogCopier? = nil,
         _ take: (LogExtract) async throws -> Void
@@ -59,18 +59,17 @@ package struct PaymentLog: Sendable {
             var used: Set<AccountName> = []
             // Without its place, the whole log is compared again.
             let start = position.flatMap { LogPosition($0) } ?? LogPosition()
-            let writer = copier?.join(readingFrom: start)
-            var finished: LogReading?
-            defer { if let writer { copier?.finish(writer, after: finished) } }
+            var shared = copier == nil ? nil : SharedReading(from: start)
+            defer { if let shared { copier?.take(shared) } }
             let isDamaged = try await readFleet(after: start, upTo: head, into: &reading) { entries in
-                writer?.add(entries)
+                shared?.add(entries)
                 for entry in entries { log.add(entry) }
                 try await take(log.take())
             } inspecting: { entry in
                 used.formUnion(named.accounts(namedIn: entry).map { accounts[$0] })
             }
             reading.usedInArchive = isDamaged ? Set(accounts) : used
-            finished = reading
+            shared?.end = reading
         } else {
             reading.outages += try await readFiles(upTo: head, into: &log)
             try await take(log.take())
@@ -80,12 +79,11 @@ package struct PaymentLog: Sendable {
     }
 
     /// Adds what a copy lacks. It ends early if the copy can't be written.
-    func read(into writer: LogCopyWriter) async throws -> LogReading {
+    func read(after position: LogPosition, into disk: LogCopyDisk) async throws -> LogReading {
         var reading = LogReading()
         let head = try await latestEntry(noting: &reading)
-        _ = try await readFleet(after: writer.position, upTo: head, into: &reading) { entries in
-            writer.add(entries)
-            if let failure = writer.failure { throw failure }
+        _ = try await readFleet(after: position, upTo: head, into: &reading) { entries in
+            try await disk.add(entries)
         } inspecting: { _ in
         }
         return reading
