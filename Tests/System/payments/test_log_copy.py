@@ -4,6 +4,8 @@
 
 import json
 
+from instances import ROOT
+
 
 def copied(directory):
     return b"".join(file.read_bytes() for file in sorted(directory.glob("audit-*/*.copy.jsonl")))
@@ -43,3 +45,9 @@ def test_a_copy_that_cannot_be_written_raises_an_alert_and_stops_no_payment(paye
     assert payer.metric("audit_copy_current") == 0
     blocked.unlink()
     payer.until("it has caught up", lambda: has_paid(blocked, "rent") and payer.metric("audit_copy_current"))
+
+
+def test_a_copy_of_version_37_still_opens(trial):
+    old = ROOT / "Tests/Vectors/files/37"
+    ran = trial.run("", f"cd '{old}'; renclave audit verify copy --quorum trial.quorum")
+    assert "All 7 entries" in ran.stdout and "from 2027-01-09 14:23:52 UTC to 2027-01-09 14:24:02 UTC" in ran.stderr
