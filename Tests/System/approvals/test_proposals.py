@@ -243,6 +243,7 @@ def test_an_approval_keeps_older_rules_out_only_if_its_proposal_was_loaded(board
         board.approve(bob, proposal)
         restart(gateway)
         hostile.changes = {"/proposals": lambda _: {"proposals": []}}
+        hostile.refusals = {"/audit/rules?index=0": (503, "busy")}
         assert "Your share wasn't sent" in alice.run(hostile, "unlock", FILE, code=1).stderr
 
     with subtests.test("a loaded one that neither member has seen in force"):

@@ -14,6 +14,7 @@ from instances import MEMBER_ENVIRONMENT, find_executables, wait_until
 from invited_team import Team
 
 SURVIVORS = "alice", "bob"
+COPIES = ".local/state/renclave/signer/audit-*"
 
 
 def pay(team, name, dollars, *options, **variables):
@@ -32,7 +33,8 @@ def pay_through_a_signer(team, node, name, dollars):
         try:
             url = signer.stdout.readline().strip()
             pay(team, name, dollars, RENCLAVE_SIGNER=url)
-            copy, = home.glob(".local/state/renclave/signer/audit-*")
+            wait_until("the copy has begun", lambda: any(home.glob(COPIES)), 0.1)
+            copy, = home.glob(COPIES)
             wait_until("the copy has the payment and the rules", lambda: any(copy.glob("records/*.rules")) and any(
                 f'"payment_id":"{name}"' in file.read_text() for file in copy.glob("*.jsonl")), 0.1)
             wait_until("a member's doctor learns of it", lambda: "reports a copy of the log up to" in ask(url), 0.1)

@@ -71,7 +71,7 @@ package struct Restore: Sendable {
             fleet.add(proof)
             freezes.merge(proof.freezes)
         }
-        var logs = try await read(files)
+        var logs = try await read(files.filter { !MemberFiles.isStandardInput($0) })
         if let address {
             do throws(CommandFailure) {
                 try await FreezeExchange(at: address, under: present, in: session).learn()

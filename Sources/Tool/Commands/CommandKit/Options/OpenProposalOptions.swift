@@ -3,7 +3,7 @@
 
 import ArgumentParser
 package import GatewayAccess
-import Members
+package import Members
 package import Quorum
 import Rules
 import Session
@@ -18,10 +18,18 @@ package struct OpenProposalOptions: ParsableArguments {
     var skipProposals: Bool?
 
     /// Lets the member's record have the version that must go with their share.
+    ///
+    /// - Parameters:
+    ///   - restore: looks for the proposals in the audit log, so that the member is asked only about the others.
+    ///   - logs: the member's copies of that log.
     package func settle(
-        at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession
+        at address: GatewayAddress?, under manifest: CheckedManifest, asking restore: Restore?, logs: [String] = [],
+        in session: CommandSession
     ) async throws {
         let open = try await OpenProposals(at: address, under: manifest, in: session)
+        if let restore, try !open.all.isEmpty {
+            try await restore.recordProvenRules(of: restore.verdict(withLogs: logs))
+        }
         for rules in try open.all {
             let finding =
                 "You approved the proposal \(Hex.encode(rules.proposalIdentifier)), version \(rules.version). "

@@ -27,7 +27,7 @@ package struct RestoreOptions: ParsableArguments {
     package func settle(_ restore: Restore, logs: [String] = [], in session: CommandSession) async throws {
         let (isAnswered, hasRules) = (restoreRules != nil, await restore.hasRules())
         guard isAnswered || !hasRules else { return }
-        let verdict = try await restore.verdict(withLogs: logs.filter { !MemberFiles.isStandardInput($0) })
+        let verdict = try await restore.verdict(withLogs: logs)
         if let failure = verdict.failure, !isAnswered {
             throw CommandFailure.refused(
                 "\(failure.sentence) Nothing was sent.",

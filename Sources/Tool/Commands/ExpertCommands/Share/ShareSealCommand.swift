@@ -131,10 +131,9 @@ struct ShareSealCommand: ToolCommand {
         let enclave = try await enclave(under: checked, by: vouching, in: session)
         let pair = try member.read(for: checked.shareSet, "share set", in: session)
         let address = try asksGateway ? gateway.address(in: session) : nil
-        try await proposals.settle(at: address, under: checked, in: session)
-        if !insecureDevelopment {
-            try await restore.settle(Restore(under: [checked], at: address, accepted, in: session), in: session)
-        }
+        let comparison = insecureDevelopment ? nil : try Restore(under: [checked], at: address, accepted, in: session)
+        try await proposals.settle(at: address, under: checked, asking: comparison, in: session)
+        if let comparison { try await restore.settle(comparison, in: session) }
         let sealing = try seal(with: pair, checked, enclave, in: session)
         try memory.remember(checked, in: session)
         try levels.rememberShare(under: checked, in: session)

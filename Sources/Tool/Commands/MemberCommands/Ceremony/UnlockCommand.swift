@@ -128,7 +128,7 @@ struct UnlockCommand: ToolCommand {
         if member != nil {
             try confirm(place, in: session)
             try await FreezeExchange(at: rules.address, under: place.manifest.checked, in: session).learn()
-            try await proposals.settle(at: rules.address, under: place.manifest.checked, in: session)
+            try await checkProposals(for: place, at: rules.address, in: session)
         }
         try await checkRestore(of: place.quorum, at: rules.address, in: session)
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
@@ -151,7 +151,7 @@ struct UnlockCommand: ToolCommand {
         let session = grant.session
         let member = try own.read(for: place.manifest.checked.shareSet, in: session)
         try confirm(place, in: session)
-        try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
+        try await checkProposals(for: place, at: nil, in: session)
         try await checkRestore(of: place.quorum, at: nil, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
         let approval = await grant.approval(by: member, setupKey: place.key, attestedAt: place.attestedAt)
@@ -161,6 +161,15 @@ struct UnlockCommand: ToolCommand {
         remote.grant = approval
         remote.freeze = try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).read().releasedFreeze
         try session.output.lines([MemberMessage.share(remote).line])
+    }
+
+    private func checkProposals(
+        for place: QuorumUnlocking.Place, at address: GatewayAddress?, in session: CommandSession
+    ) async throws {
+        let quorum = place.quorum
+        let log = try Restore(under: quorum.confirmed.map(\.checked), file: quorum, at: address, accepted, in: session)
+        try await proposals.settle(
+            at: address, under: place.manifest.checked, asking: log, logs: lost.logs.spent, in: session)
     }
 
     /// Also leaves the quorum's changes beside the log, for the next restore.
