@@ -84,7 +84,15 @@ class Company(Readers):
         assert self.next_step(name) == command
         assert waiting is None or f"for {waiting}" in self.status(name)
 
-    def wait_until_ready(self):
+    def unlock_after_restart(self):
+        """The price of not choosing auto-unlock, which is the same after every restart, and no part of a task."""
+        root = self.server.invitation("root")
+        wait_until("the enclave is back", lambda: self.server.get("/enclave/info", root)[0] == 200)
+        self.expect("dave", "renclave unlock")
+        before = len(self.commands)
+        self.follow("renclave unlock")
+        assert self.commands[before:] == ["renclave unlock"] * 2
+        del self.commands[before:]
         wait_until("the server is ready", lambda: self.server.get("/readyz", self.server.invitation("root"))[0] == 200)
 
     def end_task(self, most_commands, invitations):
@@ -189,7 +197,7 @@ def replace_member(company, signer, chat):
     company.follow("inbox approve")
     company.expect("administrator", "sudo renclave server invite carol --revoke")
     company.follow("--revoke")
-    company.wait_until_ready()
+    company.unlock_after_restart()
     assert [company.server.get(path, carol)[0] for path in ("/inbox", "/rules", "/uploads")] == [401] * 3
     for name in "alice", "bob", "dave", "payouts", "administrator":
         assert "Nothing to do" in company.status(name)
@@ -207,10 +215,7 @@ def upgrade(company, signer, chat):
     assert signer.proves_address(), "the signer trusts the old release until the new one runs"
     company.server.enclave = enclave
     company.follow("apt install")
-    company.expect("dave", "renclave unlock")
-    for name in "bob", "dave":
-        company.type(name, "renclave unlock")
-    company.wait_until_ready()
+    company.unlock_after_restart()
     assert bytes(company.server.information()["application_hash"]) == hashlib.sha256(enclave.read_bytes()).digest()
     assert signer.proves_address()
     signer.pay()
@@ -247,7 +252,7 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
     company.begin_task()
 
     upgrade(company, signer, chat)
-    company.end_task(4 + 2, [])  # two members unlock, unless the company has chosen auto-unlock
+    company.end_task(4, [])
     signer.stop()
     leave_payment_open(company, node)
     with node.lock:

@@ -59,7 +59,7 @@ def test_within_the_hour_members_unlock_any_machine_without_a_question(three):
     assert is_on(first, "renclave_grant_stored")
     assert 'the machine "i0" has the grant stored' in world.alice.run(second, *GRANT, code=1).stderr
     world.at_question = pytest.fail
-    assert "No new grant is needed" in world.unlock(second, world.alice)
+    assert 'The limits continue where they were if "i0" is unlocked' in world.unlock(second, world.alice)
     assert "budget grant" not in world.unlock(second, world.bob)
     world.settle()
     assert_one_budget(world)

@@ -5,6 +5,7 @@ package import Contract
 package import GatewayAccess
 import Protocol
 package import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats
@@ -180,8 +181,12 @@ package struct GrantExchange: Sendable {
         return .held(holder)
     }
 
-    /// The same as ``words(_:)``, but it names the grant only if no run holds it.
+    /// The same as ``words(_:)``, but it names the grant only if someone must act on it.
     package func briefWords(_ delivery: Delivery) -> String {
+        if case .stored(let keeper) = delivery, let end = keeper.resumableUntil {
+            return "The limits continue where they were if \(keeper.proven.machine.name.quoted) is unlocked before "
+                + "\(Moment(milliseconds: end).text)."
+        }
         guard case .held(let run) = delivery else { return words(delivery) }
         return "The limits are active until \(Moment(milliseconds: run.status.grant?.validUntil ?? 0).text)."
     }

@@ -52,10 +52,13 @@ package struct GrantOnServer: Sendable {
         proven = found
     }
 
+    /// Until when the machine continues with the grant once it has the key; nil unless it waits for the key.
+    var resumableUntil: Int64? { proven.status.grant == .stored ? proven.status.stored?.freshUntil : nil }
+
     /// Where the grant is, and what brings it back; without a full stop.
     package var words: String {
         let machine = "the machine \(proven.machine.name.quoted)"
-        guard proven.status.grant == .stored, let end = proven.status.stored?.freshUntil else {
+        guard let end = resumableUntil else {
             return "\(machine) may still have the grant. Run renclave status against that machine"
         }
         return "\(machine) has the grant stored. The grant and its spending totals are restored if that machine gets "

@@ -42,7 +42,7 @@ struct GrantAtUnlock {
         }
         if let keeper = situation.keeper {
             // Once the key is loaded, the delivery says so.
-            if setupKey != nil { session.output.remark(exchange.words(.stored(keeper))) }
+            if setupKey != nil { session.output.remark(exchange.briefWords(.stored(keeper))) }
             return nil
         }
         guard lost.machinesGone || session.input.isTerminal else {
