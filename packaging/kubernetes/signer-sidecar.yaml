@@ -7,7 +7,8 @@
 #   kubectl create secret generic payouts-signer --from-file=payouts.pem --from-file=hot.wallet \
 #       --from-file=quorum=treasury.quorum --from-file=gateway-token --from-file=node
 #
-# The file node has the node's URL, without a trailing newline.
+# The file node has the node's URL, without a trailing newline. If the gateways use TLS, as the chart's servers do, add
+# --from-file=ca.crt=tls.crt. Then set RENCLAVE_CA_FILE to ca.crt, and RENCLAVE_URL to https://renclave.vault.svc:3000.
 #
 # The signer's journal is on a claim of its own. It survives the container, the pod and the Deployment, but not
 # "kubectl delete -f" of this file, which deletes the claim too.

@@ -249,6 +249,7 @@ def upgrade(readers, guest, program):
     assert "key_check" not in program.information() and program.pay() != "signed"
     readers.follow("renclave approve")
     readers.follow("restart renclave-enclave")
+    readers.take("renclave unlock")  # this server unlocks itself
     program.wait_for_signature()
     assert program.information()["key_check"] == before["key_check"]
     readers.say("upgrade: the new build stayed locked, and unlocked itself once approved, without a share")
