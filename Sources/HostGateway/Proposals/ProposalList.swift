@@ -24,7 +24,7 @@ struct ProposalList {
     ///
     /// - Parameters:
     ///   - lowest: proposals below this version are outdated.
-    ///   - activeVersion: so are those that were approved against older rules.
+    ///   - activeVersion: so are those that were made from older rules.
     /// - Returns: whether it is here now.
     mutating func add(_ proposal: RulesProposal, lowest: Int64, activeVersion: UInt64) -> Bool {
         guard self[proposal.identifier] == nil else { return true }
@@ -32,13 +32,14 @@ struct ProposalList {
         proposal.isOutdated = false
         var new = self
         new.all.insert(proposal, at: all.firstIndex { $0.proposedAt > proposal.proposedAt } ?? all.count)
+        let listed = all
         let lastLoaded = new.all.filter { $0.state == .loaded }.max { $0.version < $1.version }?.identifier
         while new.all.count > Self.mostProposals || new.byteCount > Self.roomForUnverified {
             let closed = new.all.firstIndex { $0.identifier != lastLoaded && $0.state != .waiting }
             let spare =
                 closed
                 ?? new.all.firstIndex {
-                    $0.state == .waiting && ($0.version < lowest || $0.hasBase(below: activeVersion))
+                    $0.state == .waiting && ($0.version < lowest || $0.isOvertaken(by: activeVersion, among: listed))
                 }
             guard let spare else { return false }
             new.all.remove(at: spare)
@@ -81,9 +82,12 @@ struct ProposalList {
 extension RulesProposal {
     static func identifier(of document: String) -> [UInt8] { Array(Array(document.utf8).sha256.prefix(16)) }
 
-    /// Whether a member has approved it against rules that have been replaced since.
-    func hasBase(below activeVersion: UInt64) -> Bool {
-        approvals.compactMap(\.given.base).contains { $0.version < activeVersion }
+    /// Whether it was made from rules that have been replaced since, so that it would undo the later change. An
+    /// approval names those rules. Without one, only the times tell.
+    func isOvertaken(by activeVersion: UInt64, among others: [RulesProposal]) -> Bool {
+        let bases = approvals.compactMap(\.given.base)
+        guard bases.isEmpty else { return bases.contains { $0.version < activeVersion } }
+        return others.contains { $0.version <= activeVersion && ($0.loadedAt ?? 0) > proposedAt }
     }
 
     /// Whether its member has no approval here, or one that lifts fewer freezes, or an earlier one that lifts as many.

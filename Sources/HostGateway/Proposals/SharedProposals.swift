@@ -59,9 +59,11 @@ final class SharedProposals: StoreHolder {
     var all: [RulesProposal] { all(above: floor.withLock { $0 } ?? Floor()) }
 
     private func all(above floor: Floor) -> [RulesProposal] {
-        own.withLock { $0.all }.map { proposal in
+        let listed = own.withLock { $0.all }
+        return listed.map { proposal in
             var proposal = proposal
-            proposal.isOutdated = proposal.version < floor.lowest || proposal.hasBase(below: floor.activeVersion)
+            proposal.isOutdated =
+                proposal.version < floor.lowest || proposal.isOvertaken(by: floor.activeVersion, among: listed)
             if let voided = floor.voided, proposal.state == .waiting {
                 proposal.approvals.removeAll { !$0.given.lifts(freezeOf: voided) }
             }

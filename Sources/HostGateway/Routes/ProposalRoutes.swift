@@ -45,6 +45,8 @@ struct ProposalRoutes: RouteGroup {
         guard finding == .lacksOnlyApprovals else {
             throw RequestError(.proposalClosed, message: "These rules are already active.")
         }
+        // A load that was noticed only later would seem to have overtaken this proposal.
+        await proposals.lookAtEnclave(requestIdentifier: received.requestIdentifier)
         let version = try JSONNode(parsing: Array(document.utf8)).object().required("version").number(in: 1...(1 << 53))
         let proposal = try RulesProposal(
             body, identifier: identifier, version: Int64(version), at: Moment.now.milliseconds)

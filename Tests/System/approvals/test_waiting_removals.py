@@ -42,3 +42,19 @@ def test_a_freeze_ends_only_for_members_who_name_the_waiting_removal(company, st
     for person in bob, carol:
         unfreeze(person, "--without-proposal", removal, code=0)
     assert board.pay(FIRST) == "signed"
+
+
+def test_a_proposal_without_approvals_does_not_bring_back_a_key_that_was_replaced_meanwhile(company):
+    board, (alice, bob, carol) = Board(company).open(), company.people
+    alice.run(board.gateway, "freeze", "--yes")
+    new_key = json.loads(alice.run(None, "caller", "create", "fresh").stdout)["public_key"]
+    board.edit(alice, "add", "caller", "payouts", "--replace", "--public-key", new_key)
+    removal = board.propose(alice)
+    addition = board.propose_receiver(carol, "Northwind", NORTHWIND)
+    assert board.listed()[addition]["version"] > board.listed()[removal]["version"]
+    for person in alice, bob:
+        board.approve(person, removal, "--keep-frozen")
+
+    assert "is outdated" in board.approve(bob, addition, "--lift-freeze", code=1)
+    for person in bob, carol:
+        person.run(board.gateway, "unfreeze", "--yes")

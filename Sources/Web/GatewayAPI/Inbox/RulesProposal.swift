@@ -14,7 +14,7 @@ package struct RulesProposal: Equatable, Sendable {
         /// It is or was in force.
         case loaded
         case dropped
-        /// The enclave takes only higher versions, or other rules were loaded after a member approved it.
+        /// The enclave takes only higher versions, or other rules were loaded after it was proposed.
         case outdated
     }
 
