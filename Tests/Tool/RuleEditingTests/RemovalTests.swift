@@ -39,6 +39,18 @@ struct RemovalTests {
         #expect(!active.takesAway(from: active))
     }
 
+    @Test("removing a recipient does under rules that pay anyone too, because signers hold its payments")
+    func namedOnly() throws {
+        let open = try EditedRules(RandomEdit.terms(chain: 8453))
+        let address = "0x" + String(repeating: "6", count: 40)
+        let (plain, named) = try open.edit {
+            try $0.addReceiver("Ash", address: address, memo: nil, on: nil, to: .named([]), closesOpenRules: false)
+        }
+        #expect(named.rules.allSatisfy { $0.receivers.payees == nil })
+        #expect(plain.takesAway(from: named))
+        #expect(!named.takesAway(from: plain))
+    }
+
     @Test("a removal stands in the way only of rules that lack it")
     func resumed() throws {
         let removed = try file.edit(Self.removing("Cedar")).after
