@@ -16,6 +16,17 @@ def test_join_without_a_terminal_creates_a_key_only_if_told_about_its_passphrase
     assert "If you lose either" in dave.run(None, *join, "--no-passphrase").stderr
 
 
+def test_join_does_not_pretend_to_give_an_existing_key_a_passphrase(homes):
+    dave = Person("dave", homes)
+    file = dave.home / "passphrase"
+    file.write_text("seven quiet herons cross the river\n")
+    file.chmod(0o600)
+    join = "join", "treasury", "--name", "dave", "--passphrase-file", file
+    assert "renclave key passphrase" in dave.run(None, *join, code=1).stderr
+    dave.run(None, "key", "passphrase", dave.key, "--new-passphrase-file", file)
+    assert "This is your key" in dave.run(None, *join).stderr
+
+
 def test_key_show_finds_the_key_without_opening_the_secret(homes):
     dave = Person("dave", homes)
     dave.key.unlink()

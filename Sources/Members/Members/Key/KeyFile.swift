@@ -55,6 +55,16 @@ package enum KeyFile {
         try? MemberFiles.readSecret(path, "secret key", warning: false, in: session).withBytes(TokenKeyFile.read)
     }
 
+    /// Whether the file can be read, and has no passphrase.
+    package static func lacksPassphrase(_ path: String, in session: any ToolSession) -> Bool {
+        do {
+            let text = try MemberFiles.readSecret(path, "secret key", warning: false, in: session)
+            return !text.withBytes { EncryptedKeyFile.isEncrypted($0) }
+        } catch {
+            return false
+        }
+    }
+
     /// Reads the key from the text of a file that holds its seed.
     package static func seed(
         in text: borrowing SecretBytes,

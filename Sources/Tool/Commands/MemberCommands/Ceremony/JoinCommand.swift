@@ -125,6 +125,11 @@ struct JoinCommand: ToolCommand {
                 "You have already joined \(quorum.quoted) with a key stored in a file.",
                 hint: "To move to the token, add --renew.")
         }
+        if isKnown, passphraseFile != nil, onToken == nil, KeyFile.lacksPassphrase(secretPath, in: session) {
+            throw CommandFailure.failed(
+                "You have already joined \(quorum.quoted) with a key that has no passphrase. It wasn't changed.",
+                hint: "To set one, run: renclave key passphrase \(secretPath.shellWord) --new-passphrase-file FILE")
+        }
         let key = try PublicKeyFile.read(keptPath, "public key", in: session)
         let publicPath = "\(name).pub"
         if renew || !MemberFiles.exists(publicPath) {
