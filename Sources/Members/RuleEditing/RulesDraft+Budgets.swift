@@ -15,7 +15,7 @@ package struct BudgetTerms {
     fileprivate let symbol: String
     /// nil to keep a budget's window, or for 24 hours in a new one.
     package var window: String?
-    /// nil for the only budget with this symbol, and with this window if one is given.
+    /// nil for the only budget with this symbol, and with this window and of these rules if they are given.
     package var name: String?
     /// Whether ``name`` is for a budget that doesn't exist yet.
     package var isNew = false
@@ -47,7 +47,8 @@ extension RulesDraft {
                     + "budget can't be applied to it.",
                 hint: "For approved payments within a budget: renclave rules add limit --approvals NUMBER")
         }
-        guard let budget = try budget(meantBy: terms), let entry = text.entry(in: "budgets", budget.name) else {
+        guard let budget = try budget(meantBy: terms, of: named), let entry = text.entry(in: "budgets", budget.name)
+        else {
             return try addBudget(terms, for: choice)
         }
         try requireSameCount(of: budget, under: terms)
@@ -68,11 +69,12 @@ extension RulesDraft {
     }
 
     /// nil if one is to be added.
-    private func budget(meantBy terms: BudgetTerms) throws(CommandFailure) -> Budget? {
+    private func budget(meantBy terms: BudgetTerms, of named: [Int]) throws(CommandFailure) -> Budget? {
         if let name = terms.name { return try budget(named: name, isNew: terms.isNew) }
         let alike = before.budgets.filter {
             $0.identity.symbol == terms.symbol && $0.countsOnlyFees == terms.countsOnlyFees && terms.fitsWindow(of: $0)
         }
+        guard named.isEmpty else { return try ownBudget(of: named, among: alike) }
         let unused = before.unusedBudgets.map(\.name)
         let fitting = alike.filter { !unused.contains($0.name) }
         guard fitting.count > 1 else { return fitting.first ?? alike.first }
@@ -82,6 +84,29 @@ extension RulesDraft {
         if everyday.count == 1 { return everyday[0] }
         throw .failed(
             "There are several budgets for \(terms.symbol): \(fitting.quotedNames).", hint: "Choose one with --name.")
+    }
+
+    /// The budget that exactly these rules have; nil if they have none. Any other changes only by its name.
+    private func ownBudget(of named: [Int], among alike: [Budget]) throws(CommandFailure) -> Budget? {
+        let rules = before.rules
+        func users(of budget: Budget) -> [Int] {
+            rules.indices.filter { place in rules[place].budgets.contains { $0.name == budget.name } }
+        }
+        let own = alike.filter { budget in users(of: budget).contains { named.contains($0) } }
+        guard let only = own.first else { return nil }
+        guard own.count == 1 else {
+            throw .failed(
+                "There are several budgets for \(only.identity.symbol): \(own.quotedNames).",
+                hint: "Choose one with --name.")
+        }
+        guard users(of: only) == named else {
+            throw .failed(
+                "The budget \(only.name.quoted) applies to \(names(of: users(of: only))), which isn't what --rule "
+                    + "says. Nothing was written.",
+                hint: "To change it for all of these rules, add --name \(only.name.shellWord). For a separate budget "
+                    + "beside it, add --name NAME --new.")
+        }
+        return only
     }
 
     /// A mistyped name must not add a budget, and leave the one that was meant as it is.
@@ -132,13 +157,30 @@ extension RulesDraft {
                     + "payments in another asset: renclave rules add limit")
         }
         let window = terms.window ?? DailyRules.window
-        let usualName = DailyRules.budgetName(terms.countsOnlyFees ? "\(symbol) fees" : symbol, window: window)
+        var usualName = DailyRules.budgetName(symbol, window: window)
+        if choice != .fitting {
+            usualName = freeBudgetName(after: before.rules[chosen[0]], terms.countsOnlyFees ? "fees" : usualName)
+        }
         let budget = NewBudget(
             name: terms.name ?? usualName, symbol: symbol, limit: terms.limit, window: window,
             countsOnlyFees: terms.countsOnlyFees)
         text.append(budget.json, to: "budgets")
         add(budget.name, to: "budgets", of: chosen)
     }
+
+    private func freeBudgetName(after rule: Rule, _ purpose: String) -> String {
+        var number = 1
+        while true {
+            let ending = number == 1 ? ", \(purpose)" : ", \(purpose) \(number)"
+            var start = rule.name
+            while !start.isEmpty, (start + ending).utf8.count > Self.mostNameBytes { start.removeLast() }
+            let name = start + ending
+            if !before.budgets.contains(where: { $0.name == name }) { return name }
+            number += 1
+        }
+    }
+
+    private static let mostNameBytes = 64
 }
 
 // MARK: The budgets of new rules

@@ -80,6 +80,31 @@ struct PlainEditTests {
         #expect(try set(BudgetTerms("5", "USDC"), in: file).rules[0].budgets[0].plainWords == "5 USDC per 24h")
     }
 
+    @Test("naming a rule changes that rule's budget, and one that other rules share only by its name")
+    func budgetOfRule() throws {
+        let file = try EditedRules(usdc(ceiling: "1000"))
+        let (terms, approved) = (BudgetTerms("500", "USDC"), RulesDraft.Choice.named(["approved payments"]))
+        let (before, after) = try file.edit { try $0.setBudget(terms, for: approved) }
+        #expect(after.ceilings.map { "\($0.budgets[0].limit)" } == ["500"])
+        #expect(after.rules[0].budgets.map(\.plainWords) == before.rules[0].budgets.map(\.plainWords))
+        try file.edit { try $0.setBudget(BudgetTerms("5", "USDC", named: "daily USDC"), for: approved) }
+        let daily = RulesDraft.Choice.named([after.rules[0].name])
+        #expect(hint { try file.edit { try $0.setBudget(terms, for: daily) } }.contains("--name"))
+    }
+
+    @Test("a rule without such a budget gets its own, with a name that no other has")
+    func newBudgetOfRule() throws {
+        let file = try EditedRules(usdc(ceiling: "1000"))
+        var terms = BudgetTerms("500", "USDC", named: "approved payments, USDC per 7d")
+        terms.window = "7d"
+        terms.isNew = true
+        try set(terms, in: file)
+        terms.name = nil
+        terms.isNew = false
+        let rules = try file.edit { try $0.setBudget(terms, for: .named(["approved payments"])) }.after
+        #expect(rules.budgets.last?.name == "approved payments, USDC per 7d 2")
+    }
+
     // MARK: Recipients
 
     @Test("a new limit has the allowlist of its chain, also under its ceiling, unless anyone is asked for")

@@ -14,12 +14,14 @@ import VectorKit
 
 /// Every editing command. Those in ``EditKind`` are drawn as they are there.
 private enum Command: Hashable {
-    case limit, deposits, recipient, budget, removeRule, renew, replaceKey, mayFreeze, passkeyLists
+    case limit, deposits, recipient, budget, ruleBudget, removeRule, renew, replaceKey, mayFreeze, passkeyLists
     case other(EditKind)
 
     static let all: [Command] =
-        [.limit, .deposits, .recipient, .budget, .removeRule, .renew, .replaceKey, .mayFreeze, .passkeyLists]
-        + EditKind.allCases.filter { ![.addLimit, .addReceiver].contains($0) }.map(Command.other)
+        [
+            .limit, .deposits, .recipient, .budget, .ruleBudget, .removeRule, .renew, .replaceKey, .mayFreeze,
+            .passkeyLists,
+        ] + EditKind.allCases.filter { ![.addLimit, .addReceiver].contains($0) }.map(Command.other)
 
     /// Whether it says that a budget goes.
     var removesBudgets: Bool { self == .other(.removeBudget) || self == .other(.removeCaller) }
@@ -30,6 +32,8 @@ private struct Asked {
     var addresses: [String] = []
     var anyone = false
     var budget: BudgetChange?
+    /// The rule whose budget is set, without the budget's name.
+    var limitedRule: String?
 
     struct BudgetChange {
         let name: String
@@ -116,6 +120,14 @@ struct SideEffectTests {
         }
         #expect(unaskedRecipients(command, asked, from: before, to: after) == [], story)
         if !command.removesBudgets { #expect(forgottenBudgets(from: before, to: after) == [], story) }
+        if let name = asked.limitedRule {
+            let others = [before, after].map { analysed in
+                analysed.rules.rules.filter { $0.name != name }.map { $0.budgets.map(\.plainWords) }
+            }
+            #expect(others[0] == others[1], story)
+            let own = after.rules.rules.filter { $0.name == name }.flatMap(\.budgets)
+            #expect(own.contains { $0.limit.description == "8" }, story)
+        }
         guard let change = asked.budget else { return }
         let (old, new) = (before.rules.budgets.map(\.name), after.rules.budgets.map(\.name))
         #expect(new == old + (change.isNew ? [change.name] : []), story)
@@ -165,6 +177,12 @@ extension RandomEdit {
         case .limit: return try addLimit(for: caller, entry: entry, to: &draft)
         case .recipient: return try addRecipient(to: choice, in: &draft)
         case .budget: return try setBudget(for: choice, in: &draft)
+        case .ruleBudget:
+            let name = any(rules.rules.map(\.name) + ["none"])
+            var terms = BudgetTerms("8", any(rules.budgets.map(\.identity.symbol) + ["ETH"]))
+            terms.countsOnlyFees = any([false, false, false, true])
+            try draft.setBudget(terms, for: .named([name]))
+            return Asked(limitedRule: name)
         case .deposits:
             var terms = try terms()
             (terms.wallet, terms.receivers) = (nil, [])
