@@ -61,9 +61,11 @@ actor RulesHistory: StoreHolder {
         saveRules()
         let own = await record(info, of: enclave)
         tellLock(own: own)
-        guard own != nil, let freezes = info?.freezes else { return }
-        let tokens = lock.holders
-        lock.callers.withLock { $0.note(isFrozen: freezes.isFrozen, among: tokens) }
+        guard own != nil else { return }
+        let (isFrozen, tokens) = (info?.freezes?.isFrozen == true, lock.holders)
+        let before = lock.callers.withLock { $0.ended }
+        lock.callers.withLock { $0.settle(isFrozen: isFrozen, among: tokens) }
+        if lock.callers.withLock({ $0.ended }) != before { saveEndedTokens() }
     }
 
     /// - Returns: the enclave's rules; nil if it has none, or doesn't respond.
@@ -85,14 +87,9 @@ actor RulesHistory: StoreHolder {
     private func tellLock(own: RulesIndex.Version?) {
         if let told, told.own == own?.hash, told.count == index.lines.count { return }
         told = (own?.hash, index.lines.count)
-        guard let own else {
-            let (removals, keys) = (index.latestRemovals, index.latestKeys)
-            return lock.callers.withLock { $0.suspend(removals, keys: keys) }
-        }
-        let (removals, tokens) = (index.removals(under: own), lock.holders)
-        let before = lock.callers.withLock { $0.ended }
-        lock.callers.withLock { $0.end(removals, keys: own.keys, among: tokens) }
-        if lock.callers.withLock({ $0.ended }) != before { saveEndedTokens() }
+        let removals = own.map { index.removals(under: $0) } ?? index.latestRemovals
+        let keys = own?.keys ?? index.latestKeys
+        lock.callers.withLock { $0.suspend(removals, keys: keys) }
     }
 
     func save() {

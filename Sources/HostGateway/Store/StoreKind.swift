@@ -25,7 +25,7 @@ enum StoreKind: CaseIterable, Sendable {
     case reports
     /// ``SentWarnings``: by subject, until a reminder is due.
     case warnings
-    /// ``EndedTokens``: by the token's hash. Nothing is ever removed.
+    /// ``EndedTokens``: by the token's hash. No ended token is ever removed.
     case endedTokens
 
     /// How data gets from one gateway to another.

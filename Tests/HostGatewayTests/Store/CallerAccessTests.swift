@@ -9,6 +9,16 @@ import VectorKit
 
 @testable import HostGateway
 
+extension CallerAccess {
+    /// One look at the rules of the gateway's own enclave.
+    fileprivate mutating func end(
+        _ removals: Removals, keys: Keys = [:], isFrozen: Bool = false, among tokens: [TokensFile<Role>.Holder]
+    ) {
+        suspend(removals, keys: keys)
+        settle(isFrozen: isFrozen, among: tokens)
+    }
+}
+
 @Suite("the tokens of removed callers")
 struct CallerAccessTests {
     private typealias Token = TokensFile<Role>.Holder
@@ -55,7 +65,7 @@ struct CallerAccessTests {
     func returning() {
         var access = accessAfterRemoval()
         for removals: CallerAccess.Removals in [["payouts": 1], [:]] {
-            access.end(removals, among: [old, renewed])
+            access.end(removals, keys: removals.isEmpty ? Self.keys(1) : [:], among: [old, renewed])
             #expect(access.refuses(old) && !access.refuses(renewed))
         }
         access.end(["payouts": 1], among: [old, renewed])
@@ -65,6 +75,7 @@ struct CallerAccessTests {
     @Test("a second removal ends the new token, even if the gateway missed the caller's return")
     func removedAgain() {
         var access = accessAfterRemoval()
+        access.end(["payouts": 1], among: [renewed])
         access.end(["payouts": 3], among: [renewed])
         #expect(access.refuses(renewed))
     }
@@ -80,28 +91,74 @@ struct CallerAccessTests {
 
     private static func keys(_ byte: UInt8) -> CallerAccess.Keys { ["payouts": [UInt8](repeating: byte, count: 32)] }
 
-    @Test("a new key ends the caller's token, also across a restart, and the next token works")
-    func replacedKey() throws {
+    private func restarted(_ access: CallerAccess) throws -> CallerAccess {
+        let lines = access.ended.lines
+        return CallerAccess(ended: try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst()))))
+    }
+
+    /// A gateway that has seen the old token under the first key, and starts again.
+    private func accessAfterStart() throws -> CallerAccess {
         var access = CallerAccess()
         access.end([:], keys: Self.keys(1), among: [old])
+        return try restarted(access)
+    }
+
+    @Test("a new key ends the caller's token, also across a restart, and the next token works")
+    func replacedKey() throws {
+        var access = try accessAfterStart()
         #expect(!access.refuses(old))
-        let lines = access.ended.lines
-        access = CallerAccess(ended: try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst()))))
         access.end([:], keys: Self.keys(2), among: [old])
         access.end([:], keys: Self.keys(2), among: [old, renewed])
         #expect(access.refuses(old) && !access.refuses(renewed))
     }
 
-    @Test("a token that was issued during a freeze outlives one new key", arguments: [true, false])
-    func issuedDuringFreeze(isStillFrozen: Bool) {
-        var access = CallerAccess()
-        access.end([:], keys: Self.keys(1), among: [old])
-        access.note(isFrozen: true, among: [old])
-        access.note(isFrozen: isStillFrozen, among: [old, renewed])
+    @Test("a token that was issued during a freeze outlives a restart and one new key", arguments: [true, false])
+    func issuedDuringFreeze(isStillFrozen: Bool) throws {
+        var access = try accessAfterStart()
+        access.end([:], keys: Self.keys(1), isFrozen: true, among: [old, renewed])
+        access = try restarted(access)
+        access.end([:], keys: Self.keys(1), isFrozen: isStillFrozen, among: [old, renewed])
         access.end([:], keys: Self.keys(2), among: [old, renewed])
         #expect(access.refuses(old) && access.refuses(renewed) != isStillFrozen)
         access.end([:], keys: Self.keys(3), among: [renewed])
         #expect(access.refuses(renewed))
+    }
+
+    @Test("a gateway that was down or locked during a change ends only the old token", arguments: [true, false])
+    func missedChange(isRemoval: Bool) throws {
+        let removals: CallerAccess.Removals = isRemoval ? ["payouts": 1] : [:]
+        let keys: CallerAccess.Keys = isRemoval ? [:] : Self.keys(2)
+        var access = try accessAfterStart()
+        access.suspend(removals, keys: keys)
+        #expect(access.refuses(old) && !access.refuses(renewed))
+        access.end(removals, keys: keys, among: [old, renewed])
+        access.end([:], keys: Self.keys(2), among: [old, renewed])
+        #expect(access.refuses(old) && !access.refuses(renewed))
+    }
+
+    @Test("a backup from before the new key spares a new server's token, and ends the one that it no longer lists")
+    func restoredBackup() throws {
+        var access = try accessAfterStart()
+        access.suspend([:], keys: Self.keys(1))
+        access.end([:], keys: Self.keys(2), among: [renewed])
+        #expect(access.refuses(old) && !access.refuses(renewed))
+    }
+
+    @Test("a token that is first seen after a start, under the old key, ends with that key")
+    func firstSeenAfterStart() throws {
+        var access = try accessAfterStart()
+        access.end([:], keys: Self.keys(1), among: [renewed])
+        #expect(access.ended.seen == ["payouts": [renewed.hash]])
+        access.end([:], keys: Self.keys(2), among: [renewed])
+        #expect(access.refuses(renewed))
+    }
+
+    @Test("a gateway that is upgraded during a freeze counts every token as old")
+    func withoutRecord() {
+        var access = CallerAccess()
+        access.end([:], keys: Self.keys(1), isFrozen: true, among: [old])
+        access.end([:], keys: Self.keys(2), among: [old])
+        #expect(access.refuses(old))
     }
 
     @Test("a new key that only a peer has shown ends no token for good")
@@ -130,6 +187,7 @@ struct CallerAccessTests {
         let ended = try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst())))
         let hash = try #require(ended.hashes.first)
         #expect(CallerAccess(ended: ended).refuses(Token(name: "payouts", role: .seed, hash: hash)))
+        #expect(ended.seen.mapValues(\.count) == ["payouts": 1, "refunds": 0])
         #expect(ended.removals == ["payouts": 1] && ended.lines == lines)
     }
 }
