@@ -258,42 +258,6 @@ def test_a_404_is_an_error_and_not_an_empty_list_of_proposals(board, hostile):
     assert "older than this tool" in bob.run(hostile, "inbox", code=1).stderr
 
 
-def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
-    (alice, bob, carol), gateway = board.company.people, board.gateway
-    proposal = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
-    with HostileGateway(gateway).running() as hostile:
-        hostile.refusals = {"/rules": (503, "busy")}
-        board.approve(bob, proposal, at=hostile, code=1)
-        kept = json.loads([body for path, body in hostile.bodies if path == "/rules" and body][-1])
-    carol.run(gateway, "freeze", "--yes")
-
-    with subtests.test("approvals from before the freeze"):
-        assert board.call("/rules", kept)[0] == 200 and board.pay(NORTHWIND) == "frozen"
-
-    with subtests.test("members approve again"):
-        assert "add --lift-freeze" in board.approve(alice, proposal, code=1)
-        shown = board.at_terminal(alice, "inbox", "approve", proposal, answers=[("END THE FREEZE, and", "yes")])
-        assert "FROZEN by carol since" in shown and "1 of 2 required members have agreed to resume" in shown
-        assert board.pay(FIRST) == "frozen"
-        board.approve(bob, proposal, "--lift-freeze")
-        assert board.pay(NORTHWIND) == "signed"
-
-    with subtests.test("the old freeze does not block these rules after a restart"):
-        restart(gateway)
-        board.company.unlock(gateway, carol, alice)
-        assert board.version() == 2
-
-    with subtests.test("members change the rules and stay frozen"):
-        alice.run(gateway, "freeze", "--yes")
-        waiting = board.propose_receiver(alice, "South", SOUTH, "--approve", "--keep-frozen")
-        assert "The new rules are loaded" in board.approve(bob, waiting, "--keep-frozen")
-        assert board.pay(SOUTH) == "frozen"
-
-    with subtests.test("the same rules under a higher version end it"):
-        again = board.propose(alice, "--approve", "--lift-freeze")
-        assert "The new rules are active" in board.approve(bob, again, "--lift-freeze")
-
-
 def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board, hostile):
     alice, bob, carol = board.company.people
     board.approve(bob, board.propose_receiver(alice, "South", SOUTH, "--approve"))

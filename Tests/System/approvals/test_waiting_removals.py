@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""No one ends a freeze by accident while the proposal that locks out the thief is waiting."""
+"""No one ends a freeze by accident: with approvals that don't name it, or while a removal is waiting."""
 
 import json
 
 from json_servers import HostileGateway
-from proposals import FIRST, NORTHWIND, Board
+from people import restart
+from proposals import FIRST, NORTHWIND, SOUTH, Board
 
 
 def test_a_freeze_ends_only_for_members_who_name_the_waiting_removal(company, stack, subtests):
@@ -58,3 +59,40 @@ def test_a_proposal_without_approvals_does_not_bring_back_a_key_that_was_replace
     assert "is outdated" in board.approve(bob, addition, "--lift-freeze", code=1)
     for person in bob, carol:
         person.run(board.gateway, "unfreeze", "--yes")
+
+
+def test_approvals_end_a_freeze_only_if_they_name_it(company, subtests):
+    board = Board(company).open()
+    (alice, bob, carol), gateway = board.company.people, board.gateway
+    proposal = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
+    with HostileGateway(gateway).running() as hostile:
+        hostile.refusals = {"/rules": (503, "busy")}
+        board.approve(bob, proposal, at=hostile, code=1)
+        kept = json.loads([body for path, body in hostile.bodies if path == "/rules" and body][-1])
+    carol.run(gateway, "freeze", "--yes")
+
+    with subtests.test("approvals from before the freeze"):
+        assert board.call("/rules", kept)[0] == 200 and board.pay(NORTHWIND) == "frozen"
+
+    with subtests.test("members approve again"):
+        assert "add --lift-freeze" in board.approve(alice, proposal, code=1)
+        shown = board.at_terminal(alice, "inbox", "approve", proposal, answers=[("END THE FREEZE, and", "yes")])
+        assert "FROZEN by carol since" in shown and "1 of 2 required members have agreed to resume" in shown
+        assert board.pay(FIRST) == "frozen"
+        board.approve(bob, proposal, "--lift-freeze")
+        assert board.pay(NORTHWIND) == "signed"
+
+    with subtests.test("the old freeze does not block these rules after a restart"):
+        restart(gateway)
+        board.company.unlock(gateway, carol, alice)
+        assert board.version() == 2
+
+    with subtests.test("members change the rules and stay frozen"):
+        alice.run(gateway, "freeze", "--yes")
+        waiting = board.propose_receiver(alice, "South", SOUTH, "--approve", "--keep-frozen")
+        assert "The new rules are loaded" in board.approve(bob, waiting, "--keep-frozen")
+        assert board.pay(SOUTH) == "frozen"
+
+    with subtests.test("the same rules under a higher version end it"):
+        again = board.propose(alice, "--approve", "--lift-freeze")
+        assert "The new rules are active" in board.approve(bob, again, "--lift-freeze")
