@@ -4,11 +4,12 @@
 import ChainNaming
 import Intent
 import Networks
+import NodeAccess
 import QuotedText
 import Session
 import TextFormats
 
-/// Compares what a chain says with what the log says. It has no I/O.
+/// Compares what a chain says with what the log says.
 ///
 /// Money is explained if a logged transaction has moved it, or a logged authorization for that very payment.
 struct ChainBooks: Sendable {
@@ -30,6 +31,14 @@ struct ChainBooks: Sendable {
     let units: [String: Coin]
     /// See ``ChainScope/adoptions``.
     var adoptions: [String: Int64] = [:]
+    /// Whether a later run continues from this one's end.
+    var isContinued = false
+    /// What earlier runs have seen paid.
+    var paid = PaidIDs()
+    /// The transactions from outside the period that the node shows to have paid one of its IDs.
+    var otherPayments: [PaidIDs.Key: String] = [:]
+    /// What even a clean result doesn't prove.
+    var limits: [String] = []
     /// nil if the node could not be read.
     private(set) var history: ChainHistory?
     /// One for each execution.
@@ -46,14 +55,23 @@ struct ChainBooks: Sendable {
         self.units = units
     }
 
-    /// What even a clean result doesn't prove.
-    var limits: [String] {
-        guard case .tron = chain.network.family else { return [] }
-        return ["TRX is checked only by its balance, so a deposit can hide a smaller theft of TRX."]
-    }
-
     mutating func report(_ kind: Finding.Kind, _ sentence: String, transaction: String? = nil) {
         findings.append(Finding(kind, "\(chain): \(sentence)", chain: chain.word, transaction: transaction))
+    }
+
+    /// Reads a chain and reconciles it. This and the search for repeated IDs are all its I/O.
+    mutating func read(
+        _ scope: ChainScope, from reader: any HistoryReader, covered: ClosedRange<Int64>, used: Set<String>
+    ) async {
+        isContinued = scope.isContinued
+        do {
+            var history = try await reader.history(of: scope)
+            history.dropCountedExecutions()
+            if history.gaps.stop == nil { await lookUpEarlierAttempts(in: &history, scope, from: reader) }
+            reconcile(consume history, covered: covered, used: used)
+        } catch {
+            report(.interrupted, scope.failure(error).sentence)
+        }
     }
 
     /// - Parameters:
@@ -61,6 +79,7 @@ struct ChainBooks: Sendable {
     ///   - used: the authorizations that have paid in earlier runs.
     mutating func reconcile(_ found: consuming ChainHistory, covered: ClosedRange<Int64>, used: Set<String>) {
         var history = found
+        history.dropCountedExecutions()
         history.executions.sort { ($0.block, $0.nonce ?? 0, $0.id) < ($1.block, $1.nonce ?? 0, $1.id) }
         var places: [String: Int] = [:]
         for (place, transaction) in log.transactions.enumerated() {
@@ -74,31 +93,24 @@ struct ChainBooks: Sendable {
             causes.append(cause)
         }
         reportRepeatedIDs(in: history)
-        usedAuthorizations = doubts.permissions.used.union(doubts.bridged)
+        // The next run finds the deposits of an unread address again.
+        let bridged = doubts.bridged.filter { history.gaps.unread[.coin(of: $0.value)] == nil }
+        usedAuthorizations = doubts.permissions.used.union(bridged.keys)
         let isCovered = covered.upperBound >= history.closing.block.time
         for finding in history.findings {
             report(
                 finding.kind == .unexplained && !isCovered ? .interrupted : finding.kind, finding.sentence,
                 transaction: finding.transaction)
         }
-        addLedger(
-            of: history, lossOfTRX: !isCovered ? .interrupted : history.hasLaterBalances ? .doubtful : .unexplained)
-        self.history = history
-    }
-
-    /// An attempt that was replaced was never executed, and one that has failed or was cancelled has moved nothing.
-    private mutating func reportRepeatedIDs(in history: ChainHistory) {
-        var firsts: [[String]: String] = [:]
-        for case (let execution, .logged(let place)) in zip(history.executions, causes) {
-            let logged = log.transactions[place]
-            guard let id = logged.paymentID, !logged.isCancellation, execution.succeeded else { continue }
-            guard let first = firsts[[logged.payer, id]] else {
-                firsts[[logged.payer, id]] = execution.id
-                continue
-            }
-            let fact = "\(name(of: logged.payer)) has paid the ID \(id.quoted) twice, in \(first) and \(execution.id)."
-            report(.unexplained, fact, transaction: execution.id)
+        if let stop = history.gaps.stop {
+            // What is missing may account for any balance.
+            causes = []
+            return report(.interrupted, stop.sentence)
         }
+        for finding in history.findingsOfGaps(isContinued: isContinued) { report(finding.kind, finding.sentence) }
+        ledger = lines(of: history)
+        reportBalances(in: history, covered: covered)
+        self.history = history
     }
 
     /// Reports the addresses that sent transactions before their check began, if the log has none with those nonces.
@@ -128,21 +140,23 @@ struct ChainBooks: Sendable {
         let end: Int64
         /// The recent payments to this rollup's portal, by their flow without its recipient.
         var bridgeable: [Flow: ArraySlice<LoggedTransaction>] = [:]
-        var bridged: Set<String> = []
+        /// The payer of each such payment that has arrived, by its entry.
+        var bridged: [String: String] = [:]
         /// On Solana, how many transactions of each address another key has paid for, so that the log has no ID.
         var unnamed: [String: Int] = [:]
 
         init(_ log: ChainLog, _ history: ChainHistory, used: Set<String>, portal: String?) {
             permissions = Permissions(log, past: history.past, used: used)
             contracts = history.contracts
-            mayBeContracts = history.gaps.unknownCode
+            mayBeContracts = Set(history.gaps.unknownCode.keys).subtracting(history.opening.plainAccounts)
+                .subtracting(log.transactions.lazy.map(\.payer))
             end = history.closing.block.time
             let depositors = Set(history.executions.lazy.filter { $0.deposit != nil }.compactMap(\.signer))
             let elsewhere = log.otherChains.joined().filter {
                 depositors.contains($0.payer) && !used.contains($0.entry)
             }
             for transaction in elsewhere.sorted(by: { $0.time < $1.time }) {
-                guard let portal, transaction.time >= history.opening.block.time - EVMHistory.sequencingWindow,
+                guard let portal, transaction.time >= history.opening.earliest.time - EVMHistory.sequencingWindow,
                     let coins = transaction.flows.first(where: { $0.asset == Flow.coin && $0.to == portal })
                 else { continue }
                 let paid = Flow(asset: Flow.coin, from: coins.from, to: nil, amount: coins.amount)
@@ -175,7 +189,7 @@ struct ChainBooks: Sendable {
             payment.time <= (execution.time ?? doubts.end) + Permissions.clockSkew
         else { return .unlogged }
         doubts.bridgeable[paid]?.removeFirst()
-        doubts.bridged.insert(payment.entry)
+        doubts.bridged[payment.entry] = payment.payer
         return .authorized(payment.entry)
     }
 
@@ -261,64 +275,6 @@ struct ChainBooks: Sendable {
         )
     }
 
-    // MARK: Balances
-
-    /// - Parameter lossOfTRX: how to report it. It is all that shows of a payment on Tron after the logs end.
-    private mutating func addLedger(of history: ChainHistory, lossOfTRX: Finding.Kind) {
-        let turnovers = Turnover.all(in: history.executions, of: Set(wallets.keys))
-        let coins = wallets.keys.map { Holding(address: $0, asset: Flow.coin) }
-        let holdings = Set(history.closing.balances.keys).union(turnovers.keys).union(coins)
-        ledger = holdings.map { holding in
-            LedgerLine(
-                holding, opening: history.opening.balances[holding], turnovers[holding] ?? Turnover(),
-                closing: history.closing.balances[holding],
-                derivesIncoming: holding.asset == Flow.coin && history.derivesIncomingCoins)
-        }.filter { !$0.isEmpty }
-        ledger = ledger.map { (key: sortKey(of: $0.holding), line: $0) }.sorted { $0.key < $1.key }.map(\.line)
-        for line in ledger where !history.contracts.contains(line.holding.address) {
-            report(line, lossOfTRX: lossOfTRX)
-        }
-        let unknown = Dictionary(
-            grouping: ledger.filter { $0.difference == .unknown && !history.gaps.holdings.contains($0.holding) },
-            by: \.holding.asset)
-        for (asset, lines) in unknown.sorted(by: { $0.key < $1.key }) {
-            let who = lines.count == 1 ? name(of: lines[0].holding.address) : "\(lines.count) addresses"
-            let why =
-                asset == Flow.coin
-                ? "Nodes don't keep past balances, so the opening balance has to come from an earlier run with --state."
-                : "The token contract doesn't report a balance."
-            report(.uncheckable, "The \(unit(of: asset).symbol) balance of \(who) can't be reconciled. \(why)")
-        }
-    }
-
-    private func sortKey(of holding: Holding) -> String {
-        "\(wallets[holding.address] ?? "")\0\(holding.address)\0\(unit(of: holding.asset).symbol)"
-    }
-
-    private mutating func report(_ line: LedgerLine, lossOfTRX: Finding.Kind) {
-        let (wallet, asset) = (name(of: line.holding.address), line.holding.asset)
-        switch line.difference {
-        case .none, .unknown: break
-        case .missing(let amount):
-            let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions account for."
-            let kind = asset == Flow.coin && chain.network.name == "tron" ? lossOfTRX : .unexplained
-            report(
-                kind,
-                sentence
-                    + (kind == .unexplained
-                        ? ""
-                        : """
-                         The available audit logs may end too early. Run the check again with up-to-date logs from \
-                        every instance.
-                        """))
-        case .surplus(let amount):
-            report(
-                .uncheckable,
-                "\(wallet) has \(money(amount, of: asset)) more than its transactions account for, so the node "
-                    + "or the token isn't reporting every transfer.")
-        }
-    }
-
     // MARK: Words
 
     /// A token without a symbol is counted in its smallest unit.
@@ -329,7 +285,7 @@ struct ChainBooks: Sendable {
         return "\(amount.text(decimals: unit.decimals)) \(unit.symbol)".asMoney
     }
 
-    private func name(of address: String?) -> String {
+    func name(of address: String?) -> String {
         guard let address else { return "no one" }
         return address + (wallets[address].flatMap { $0.isEmpty ? nil : " (\($0.quoted))" } ?? "")
     }

@@ -10,7 +10,7 @@ package struct Finding: Equatable, Sendable {
         case unexplained
         /// It wasn't checked, and a later run may succeed.
         case interrupted
-        /// One address wasn't checked. The state file keeps its place, and the next run continues from there.
+        /// Some addresses weren't checked. The state file keeps their places, and the next run continues from there.
         case deferred
         /// Money may have left without a signature, and only a person can tell.
         case doubtful

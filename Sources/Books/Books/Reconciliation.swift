@@ -171,7 +171,7 @@ package struct Reconciliation: Sendable {
         let saved = terms.checkpoint?.chains[chain.word]
         let (chainLog, units) = (log.log(of: chain), units(on: chain))
         // A log that was rotated away, or hidden, must not end the watch over its addresses.
-        let remembered = (saved?.state.balances.keys.map { ($0.address, "") } ?? [])
+        let remembered = (saved?.state.holdings ?? []).map { ($0.address, "") }
         let adoptions = adoptions(on: chain)
         // Whatever these did in the period, they did for their previous owner.
         let later = adoptions.filter { $0.value >= terms.until ?? .max }
@@ -179,6 +179,7 @@ package struct Reconciliation: Sendable {
             .filter { later[$0.key] == nil }
         var books = ChainBooks(chain, log: chainLog, wallets: wallets, units: units)
         books.adoptions = adoptions
+        books.paid = paidIDs(in: saved)
         for address in later.keys.sorted() {
             books.report(
                 .uncheckable, "\(address) is left out, because the period ends before this wallet was in the rules.")
@@ -187,28 +188,38 @@ package struct Reconciliation: Sendable {
         let tokens = Set(units.keys).union(moved).union(chainLog.archivedAssets).union(
             chainLog.permissions.map(\.flow.asset)
         )
-        .union(saved?.state.balances.keys.map(\.asset) ?? []).subtracting([Flow.coin, "token"])
+        .union(saved?.state.holdings.map(\.asset) ?? []).subtracting([Flow.coin, "token"])
         let stated = terms.firstBlocks[chain].map(ChainScope.Start.block) ?? .time(since)
         switch source.finalized {
         case .success(let finalized):
-            let scope = ChainScope(
+            var scope = ChainScope(
                 chain: chain, addresses: Set(wallets.keys), tokens: tokens, log: chainLog,
                 start: earlier.map { .after($0.state) } ?? stated, until: terms.until, finalized: finalized,
                 slices: terms.slices.slices(ofChain: chain.word), savedRuns: saved?.runs ?? SavedRuns(),
                 isContinued: terms.continued != nil, adoptions: adoptions)
+            scope.known = await KnownEnds(of: scope, from: source.reader)
+            books.limits += scope.known.remarks
             await books.read(scope, from: source.reader, covered: covered, used: earlier?.usedAuthorizations ?? [])
         case .failure(let failure): books.report(.interrupted, failure.sentence)
         }
         if earlier != nil || terms.since == nil && terms.firstBlocks[chain] == nil {
-            books.reportEarlierNonces(besides: Set(remembered.map(\.0)))
-        } else if let lost = books.history?.gaps.lost {
+            books.reportEarlierNonces(besides: Set((saved?.state.nonces ?? [:]).keys))
+        } else if let unopened = books.history?.gaps.openings {
             // Without the opening state, such nonces may as well be from the period.
-            books.reportEarlierNonces(besides: Set(wallets.keys).subtracting(lost))
+            books.reportEarlierNonces(besides: Set(wallets.keys.filter { unopened[.coin(of: $0)] == nil }))
         }
         if let finalized = try? source.finalized.get() {
             reportReach(of: finalized, in: &books, isFirst: earlier == nil)
         }
         return books
+    }
+
+    /// The saved IDs are complete for a past period only if the hourly runs have reached its end.
+    private func paidIDs(in saved: Checkpoint.Chain?) -> PaidIDs {
+        guard let saved else { return PaidIDs() }
+        var paid = saved.paid
+        if let until = terms.until, saved.state.earliest.time < until { paid.completeSince = nil }
+        return paid
     }
 
     /// Only the server says where its log begins. Nonces don't show every earlier outflow, and only EVM has them.
@@ -246,8 +257,7 @@ package struct Reconciliation: Sendable {
 
     /// By their contracts. Later rules win over earlier ones, and the rules over the log and the tool's own table.
     private func units(on chain: ChainName) -> [String: Coin] {
-        let (network, number) = (chain.network, UInt64(chain.id))
-        let known = number == nil && chain.id != network.name ? nil : KnownChain.find(network, chainID: number)
+        let (network, number, known) = (chain.network, UInt64(chain.id), chain.known)
         var units = [
             Flow.coin: Coin(
                 known?.coin ?? (number == nil ? network.coin.symbol : "coin"), decimals: network.coin.decimals)
@@ -300,10 +310,16 @@ package struct Reconciliation: Sendable {
 
     /// Deletes the slices of the chains that were read to the end, so that the next run asks a node again.
     ///
-    /// While another chain has failed, a clean one keeps them for the repeat, unless the checkpoint has its progress.
+    /// While a chain or an address has failed, the others keep them for the repeat, unless the checkpoint has their
+    /// progress.
     package func discardFinishedSlices() {
-        let awaitsRepeat = terms.continued == nil && chains.contains { $0.history == nil }
-        for books in chains where books.history != nil && !(awaitsRepeat && books.findings.isEmpty) {
+        let isContinued = terms.continued != nil
+        let finished = chains.filter { books in
+            guard let history = books.history else { return false }
+            return isContinued || history.gaps.unread.isEmpty
+        }
+        let awaitsRepeat = !isContinued && finished.count < chains.count
+        for books in finished where !(awaitsRepeat && books.findings.isEmpty) {
             terms.slices.slices(ofChain: books.chain.word).discard()
         }
     }
@@ -318,11 +334,12 @@ package struct Reconciliation: Sendable {
         // Without all logs and rules, addresses can be missing on every chain.
         guard newFindings.allSatisfy({ isSettled($0) || $0.chain != nil }) else { return next }
         for books in chains where books.findings.allSatisfy(isSettled) {
-            guard let closing = books.nextOpening else { continue }
-            var runs = next.chains[books.chain.word]?.runs ?? SavedRuns()
-            if case .tron = books.chain.network.family { runs.add(closing) }
+            guard let state = books.history?.nextOpening(acknowledging: acknowledges) else { continue }
+            var (runs, paid) = (next.chains[books.chain.word]?.runs ?? SavedRuns(), books.paid)
+            runs.add(books)
+            paid.add(books, next: state)
             next.chains[books.chain.word] = Checkpoint.Chain(
-                state: closing, usedAuthorizations: books.usedAuthorizations, runs: runs)
+                state: state, usedAuthorizations: books.usedAuthorizations, runs: runs, paid: paid)
         }
         return next
     }

@@ -22,7 +22,7 @@ struct DustTests {
                 time: 1, entry: "1", payer: hot, id: "paid", nonce: 0,
                 flows: [Flow(asset: Flow.coin, from: hot, to: supplier, amount: Amount(5))], paymentID: nil, note: nil,
                 caller: nil, approvers: []))
-        let state = ChainState(block: BlockMark(number: 1, time: 1))
+        let state = ChainState(block: BlockMark(number: 0, time: 1))
         var history = ChainHistory(opening: state, closing: state)
         let senders = [address("2222", "9"), address("1111", "9"), supplier, address("3333", "3")]
         history.executions = senders.enumerated().map { place, sender in

@@ -19,6 +19,8 @@ struct BlockMark: Equatable, Sendable {
 struct Holding: Hashable, Sendable {
     let address: String
     let asset: String
+
+    static func coin(of address: String) -> Holding { Holding(address: address, asset: Flow.coin) }
 }
 
 /// The balances and nonces after a block, as far as they are known.
@@ -28,8 +30,18 @@ struct ChainState: Sendable {
     var nonces: [String: Int64] = [:]
     /// The EVM addresses that are known to have no code.
     var plainAccounts: Set<String> = []
-    /// The addresses whose nonce couldn't be read. They have the nonce up to which they were checked.
-    var behind: Set<String> = []
+    /// The holdings whose check stopped at an earlier block. Their balances and nonces are those of that block.
+    var behind: [Holding: BlockMark] = [:]
+    /// The holdings that are watched, although their balance isn't known.
+    var unknown: Set<Holding> = []
+
+    var holdings: Set<Holding> { unknown.union(balances.keys) }
+
+    /// The oldest position of any holding.
+    var earliest: BlockMark { behind.values.min { ($0.number, $0.time) < ($1.number, $1.time) } ?? block }
+
+    /// The last block through which a holding was checked.
+    func position(of holding: Holding) -> BlockMark { behind[holding] ?? block }
 }
 
 /// What to ask a chain about.
@@ -44,22 +56,24 @@ struct ChainScope: Sendable {
         case after(ChainState)
     }
 
-    let chain: ChainName
-    let addresses: Set<String>
+    var chain: ChainName
+    var addresses: Set<String>
     /// Contracts or mints. All others are ignored, such as spam.
-    let tokens: Set<String>
-    let log: ChainLog
-    let start: Start
+    var tokens: Set<String>
+    var log: ChainLog
+    var start: Start
     /// The first millisecond after the period; nil to check up to ``finalized``.
-    let until: Int64?
+    var until: Int64?
     /// Read before the logs, so that these have every signature in it.
-    let finalized: BlockMark
+    var finalized: BlockMark
     var slices = SavedSlices()
     var savedRuns = SavedRuns()
     /// Whether a later run continues from this one's end.
     var isContinued = false
     /// When the rules first named each wallet whose key may have been used elsewhere before.
     var adoptions: [String: Int64] = [:]
+    /// What earlier runs tell about the ends of a past period.
+    var known = KnownEnds()
 
     var earlier: ChainState? {
         if case .after(let state) = start { state } else { nil }
@@ -83,34 +97,6 @@ struct ChainScope: Sendable {
         }
         return bytes
     }
-
-    /// The blocks before and at the end of the period, for a chain whose blocks are numbered without gaps.
-    func blocks(at block: (Int64) async throws -> BlockMark) async throws -> (before: BlockMark, last: BlockMark) {
-        /// It steps back from the end, so that it asks for no block that is much older than it needs.
-        func last(before time: Int64) async throws -> BlockMark {
-            var (early, late, step) = (finalized, finalized, Int64(1))
-            while early.time >= time, early.number > 0 {
-                late = early
-                early = try await block(max(0, early.number - step))
-                step *= 2
-            }
-            while late.number - early.number > 1 {
-                let middle = try await block((early.number + late.number) / 2)
-                if middle.time < time { early = middle } else { late = middle }
-            }
-            return early
-        }
-        let end = if let until { try await last(before: until) } else { finalized }
-        switch start {
-        case .after(let state):
-            guard state.block.number <= end.number else { throw ChainReader.Failure.behind }
-            return (state.block, end)
-        case .block(let first): return (first > end.number ? end : try await block(max(0, first - 1)), end)
-        case .time(let time):
-            let before = try await last(before: time - time % 1000)
-            return (before.number < end.number ? before : end, end)
-        }
-    }
 }
 
 /// A finalized transaction that concerns one of the addresses.
@@ -128,6 +114,14 @@ struct Execution: Sendable {
     var flows: [Flow] = []
     /// What a deposit transaction of the OP Stack has minted; nil for any other transaction.
     var deposit: Amount?
+
+    /// Those whose balance it can change, whoever owns them.
+    var holdings: [Holding] {
+        let moved = flows.flatMap { flow in
+            [flow.from, flow.to].compactMap(\.self).map { Holding(address: $0, asset: flow.asset) }
+        }
+        return moved + (signer.map { [Holding.coin(of: $0)] } ?? [])
+    }
 }
 
 /// What a chain says about a period.
@@ -137,42 +131,20 @@ struct ChainHistory: Sendable {
     var executions: [Execution] = []
     /// Whether nodes can't list the coins that arrive, so that only the balances tell their sum.
     var derivesIncomingCoins = true
-    /// Whether its balances come from blocks that can have payments which were signed after the check began.
-    var hasLaterBalances = false
     /// The addresses that are contracts, such as a Safe. No key signs for them.
     var contracts: Set<String> = []
     var past = EarlierUse()
-    /// What the node didn't tell about single addresses.
-    var gaps = StateGaps()
+    var gaps = Gaps()
+    /// What only this family of chains can find. The books report the gaps.
     var findings: [Finding] = []
-}
 
-/// Reads the history of one family of chains. Whatever it can't read is an error, never an empty result.
-protocol HistoryReader: Sendable {
-    func finalized() async throws -> BlockMark
-    /// Throws a ``PartialHistory`` if it fails after it has found transactions.
-    func history(of scope: ChainScope) async throws -> ChainHistory
-}
-
-extension ChainReader.Failure {
-    static var unreadable: Self { Self("The node sent a response that can't be read.") }
-
-    static var behind: Self {
-        Self(
-            """
-            The node hasn't reached the block where the last reconciliation stopped. Wait for it to sync, or use \
-            another node.
-            """)
-    }
-
-    static func lacksState(of block: String) -> Self {
-        var failure = lacks("the state of \(block)")
-        (failure.lacksState, failure.isRefusal) = (true, true)
-        return failure
-    }
-
-    static func lacks(_ what: String) -> Self {
-        Self("The node doesn't have \(what). Use a node that keeps its history.")
+    /// Leaves out the transactions that earlier runs have counted for every holding that they concern.
+    mutating func dropCountedExecutions() {
+        let opening = opening
+        executions.removeAll { execution in
+            execution.block <= opening.block.number
+                && execution.holdings.allSatisfy { execution.block <= opening.position(of: $0).number }
+        }
     }
 }
 

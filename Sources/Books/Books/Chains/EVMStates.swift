@@ -4,7 +4,6 @@
 import Contract
 import Intent
 import NodeAccess
-import Synchronization
 import TextFormats
 
 /// Reads the nonces, balances and code of the addresses at both ends of a period.
@@ -13,9 +12,6 @@ import TextFormats
 struct EVMStates: Sendable {
     /// How the code of an address begins that is delegated with EIP-7702. No contract can begin with it.
     private static let delegation: [UInt8] = [0xEF, 0x01, 0x00]
-
-    /// After so many calls in a row without a response, the node counts as down.
-    private static let mostFailures = 16
 
     let scope: ChainScope
     let call: EVMHistory.Call
@@ -32,75 +28,51 @@ struct EVMStates: Sendable {
         try await required("eth_getTransactionCount", address, at: block).whole()
     }
 
-    /// A history without transactions. A nonce or a balance is missing if its gaps say so.
-    func ends(before: BlockMark, last: BlockMark) async throws -> ChainHistory {
-        var history = ChainHistory(
-            opening: scope.earlier ?? ChainState(block: before), closing: ChainState(block: last))
-        for (holding, failure) in try await complete(&history.closing, "closing") {
-            history.gaps.unread[holding.address] = history.gaps.unread[holding.address] ?? failure.sentence
-            history.gaps.holdings.insert(holding)
-        }
+    /// Adds the nonces and balances that aren't known yet. One is missing if the gaps say so.
+    func addEnds(to history: inout ChainHistory) async throws {
+        let closing = try await complete(&history.closing, "closing")
+        history.gaps.closings = closing.balances
+        // Only the nonce shows that no transaction is missing.
+        history.gaps.unread = closing.nonces
         // A nonce never decreases.
         for (address, nonce) in history.closing.nonces where nonce == 0 && history.opening.nonces[address] == nil {
             history.opening.nonces[address] = 0
         }
-        for (holding, failure) in try await complete(&history.opening, "opening") {
-            if failure.lacksState {
-                history.gaps.lost.insert(holding.address)
-            } else if !history.gaps.holdings.contains(holding) {
-                history.gaps.unopened[holding.address] = failure.sentence
-            }
-            history.gaps.holdings.insert(holding)
-        }
-        return history
+        let opening = try await complete(&history.opening, "opening")
+        history.gaps.openings = opening.balances.merging(opening.nonces) { _, ofNonce in ofNonce }
+        for (coin, failure) in opening.nonces where !failure.lacksState { history.gaps.unread[coin] = failure }
     }
 
-    /// - Returns: what the node has refused to tell. The coin stands for the nonce too.
+    /// - Returns: what the node has refused to tell. A nonce goes by its address's coins.
     private func complete(
         _ state: inout ChainState, _ end: String
-    ) async throws -> [(Holding, ChainReader.Failure)] {
-        let (known, block) = (state, state.block.number)
-        var failures: [(Holding, ChainReader.Failure)] = []
+    ) async throws -> (nonces: [Holding: ChainReader.Failure], balances: [Holding: ChainReader.Failure]) {
+        let known = state
+        var ofNonces: [Holding: ChainReader.Failure] = [:]
+        var ofBalances: [Holding: ChainReader.Failure] = [:]
         let addresses = scope.addresses.filter { known.nonces[$0] == nil }.sorted()
-        let nonces = try await attempts("\(end) nonces", addresses) { try await nonce(of: $0, at: block) }
+        let nonces = try await scope.attempts("\(end) nonces", addresses) { address in
+            try await nonce(of: address, at: known.position(of: .coin(of: address)).number)
+        }
         for (address, result) in zip(addresses, nonces) {
             switch result {
             case .success(let nonce): state.nonces[address] = nonce
-            case .failure(let failure): failures.append((Holding(address: address, asset: Flow.coin), failure))
+            case .failure(let failure): ofNonces[.coin(of: address)] = failure
             }
         }
         let holdings = scope.holdings.filter { known.balances[$0] == nil }
-        let balances = try await attempts("\(end) balances", holdings) { try await balance(of: $0, at: block) }
+        let balances = try await scope.attempts("\(end) balances", holdings) { holding in
+            try await balance(of: holding, at: known.position(of: holding).number)
+        }
         for (holding, result) in zip(holdings, balances) {
             switch result {
             case .success(let balance): state.balances[holding] = balance
-            case .failure(let failure): failures.append((holding, failure))
+            case .failure(let failure): ofBalances[holding] = failure
             }
         }
         // Without its nonce, no one knows which of an address's transactions its coins reflect.
-        for address in addresses where state.nonces[address] == nil {
-            state.balances[Holding(address: address, asset: Flow.coin)] = nil
-        }
-        return failures
-    }
-
-    /// Throws only if the node as a whole is failing.
-    private func attempts<Element: Sendable, Value: Sendable>(
-        _ step: String, _ elements: [Element], _ read: @escaping @Sendable (Element) async throws -> Value
-    ) async throws -> [Result<Value, ChainReader.Failure>] {
-        let failuresInRow = Atomic(0)
-        return try await scope.slices.map(step, elements) { element in
-            do {
-                let value = try await read(element)
-                failuresInRow.store(0, ordering: .relaxed)
-                return .success(value)
-            } catch let failure as ChainReader.Failure where !failure.isRateLimit {
-                guard failure.isRefusal || failuresInRow.add(1, ordering: .relaxed).newValue < Self.mostFailures else {
-                    throw failure
-                }
-                return .failure(failure)
-            }
-        }
+        for coin in ofNonces.keys { state.balances[coin] = nil }
+        return (ofNonces, ofBalances)
     }
 
     /// nil if the token's contract tells none.
@@ -123,20 +95,26 @@ struct EVMStates: Sendable {
     }
 
     /// Where an address can have code that no run has seen. Both a deployment and a delegation raise its nonce.
-    private func blocksWithUnknownCode(of address: String, in history: ChainHistory) -> [Int64] {
+    ///
+    /// - Parameter saved: what earlier runs tell about both ends. The node may have dropped those states.
+    private func blocksWithUnknownCode(of address: String, in history: ChainHistory, saved: ChainHistory) -> [Int64] {
         let (opening, closing) = (history.opening, history.closing)
+        guard !saved.closing.plainAccounts.contains(address) else { return [] }
+        let last = saved.closing.nonces[address] == nil ? closing.block.number : scope.finalized.number
         let wasPlain = opening.nonces[address] == 0 || opening.plainAccounts.contains(address)
-        guard opening.nonces[address] != closing.nonces[address] else { return wasPlain ? [] : [closing.block.number] }
-        // An earlier run has looked at its own last block, whose state the node may have dropped.
-        let wasSeen = wasPlain || scope.earlier?.nonces[address] != nil || history.gaps.lacksOpening(of: address)
-        return [closing.block.number] + (wasSeen ? [] : [opening.block.number])
+        guard opening.nonces[address] != closing.nonces[address] else { return wasPlain ? [] : [last] }
+        let wasSeen = wasPlain || saved.opening.nonces[address] != nil
+        let isReadable = history.gaps.openings[.coin(of: address)] == nil
+        return !wasSeen && isReadable ? [last, opening.block.number] : [last]
     }
 
     /// Code can move coins without a nonce.
-    func addCode(to history: inout ChainHistory) async throws {
+    ///
+    /// - Parameter saved: the history before the node was asked for anything.
+    func addCode(to history: inout ChainHistory, saved: ChainHistory) async throws {
         let addresses = scope.addresses.sorted()
-        let codes = try await attempts("code", addresses) { [history] address -> [UInt8] in
-            for block in blocksWithUnknownCode(of: address, in: history) {
+        let codes = try await scope.attempts("code", addresses) { [history] address -> [UInt8] in
+            for block in blocksWithUnknownCode(of: address, in: history, saved: saved) {
                 let code = try await required("eth_getCode", address, at: block).hex()
                 if !code.isEmpty { return Array(code.prefix(Self.delegation.count)) }
             }
@@ -146,10 +124,7 @@ struct EVMStates: Sendable {
         for (address, result) in zip(addresses, codes) {
             let code: [UInt8]
             do { code = try result.get() } catch {
-                history.gaps.unread[address] = history.gaps.unread[address] ?? error.sentence
-                if !signers.contains(address), !history.opening.plainAccounts.contains(address) {
-                    history.gaps.unknownCode.insert(address)
-                }
+                history.gaps.unknownCode[address] = error
                 continue
             }
             if code.isEmpty {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import NodeAccess
 
 /// What became of the permissions that were signed before a period. The log has neither their use nor their expiry.
 struct EarlierUse: Sendable {
@@ -50,12 +51,18 @@ extension ChainHistory {
             log: scope.log, start: .time(first - Permissions.clockSkew), until: nil, finalized: start)
         let logged = Set(scope.log.transactions.lazy.compactMap(\.id))
         var found = ChainHistory(opening: opening, closing: opening)
-        let before = try await narrow.blocks(at: block).before
-        try await TransferEvents(scope: narrow, getLogs: events.getLogs).scan(
-            after: before.number, through: start.number
-        ) {
-            guard taken.contains($0.flow), !logged.contains(id($0.transaction)) else { return }
-            found.executions.append(Execution(id: id($0.transaction), block: $0.block, flows: [$0.flow]))
+        do {
+            let ends = try await narrow.emptyHistory(block: block)
+            // Where the node has pruned their past, the authorizations stay untraced.
+            guard ends.gaps.lost.isEmpty else { return }
+            try await TransferEvents(scope: narrow, getLogs: events.getLogs).scan(
+                after: ends.opening.block.number, through: start.number
+            ) {
+                guard taken.contains($0.flow), !logged.contains(id($0.transaction)) else { return }
+                found.executions.append(Execution(id: id($0.transaction), block: $0.block, flows: [$0.flow]))
+            }
+        } catch let failure as ChainReader.Failure where failure.lacksState {
+            return
         }
         try await found.addTimes(block, in: scope)
         past.executions += found.executions

@@ -54,18 +54,3 @@ struct NonceFinder {
         return Dictionary(found.joined()) { one, _ in one }
     }
 }
-
-extension ChainHistory {
-    /// For a nonce that the log has, but whose transaction the node shows neither by its receipt nor by its state.
-    mutating func giveUp(coinsOf address: String) {
-        let coins = Holding(address: address, asset: Flow.coin)
-        opening.balances[coins] = nil
-        gaps.holdings.insert(coins)
-        let blocks = "blocks \(opening.block.number + 1) to \(closing.block.number)"
-        findings.append(
-            Finding(
-                .doubtful,
-                "The node no longer has the state that would show which transactions \(address) sent in \(blocks). "
-                    + "Use an archive node, or look them up in a block explorer."))
-    }
-}

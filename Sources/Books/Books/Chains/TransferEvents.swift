@@ -22,6 +22,16 @@ struct TransferEvents: Sendable {
         let addresses: [String]
     }
 
+    /// What tells an event from an equal one. Providers repeat events, and list those of a reorg as removed.
+    private struct Identity: Hashable {
+        let transaction: [UInt8]
+        let blockHash: [UInt8]?
+        /// nil if the node tells none, so that equal events can't be told from repeated ones.
+        let index: Int64?
+    }
+
+    /// The error code for pruned history, from EIP-4444. Fewer blocks don't help.
+    private static let prunedCode = 4444
     /// The Keccak-256 of `Transfer(address,address,uint256)`.
     private static let topic = Hex.decode("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef") ?? []
 
@@ -51,6 +61,7 @@ struct TransferEvents: Sendable {
         var size = PageSize()
         for (place, group) in groups.enumerated() {
             let words = try group.addresses.map { JSONValue.data(Amount(bytes: try scope.bytes(of: $0)).word) }
+            let members = Set(group.addresses)
             for (turn, isOutgoing) in [true, false].enumerated() {
                 var done = first
                 while done < last {
@@ -67,7 +78,8 @@ struct TransferEvents: Sendable {
                     done = try read(page, after: done) { event in
                         // A transfer between own wallets comes in both directions.
                         let isFromOwn = event.flow.from.map(scope.addresses.contains) == true
-                        if isFromOwn == isOutgoing, event.block <= last { take(event) }
+                        let isOfGroup = members.contains((isOutgoing ? event.flow.from : event.flow.to) ?? "")
+                        if isFromOwn == isOutgoing, isOfGroup, event.block <= last { take(event) }
                     }
                 }
             }
@@ -101,6 +113,7 @@ struct TransferEvents: Sendable {
         of blocks: ClosedRange<Int64>, _ words: [JSONValue], isOutgoing: Bool, _ size: inout PageSize
     ) async throws -> JSONNode {
         let tokens = JSONValue.array(try scope.tokens.sorted().map { .data(try scope.bytes(of: $0)) })
+        var spareTries = 2
         while true {
             let count = min(size.blocks, Int64(blocks.count))
             let last = blocks.lowerBound + count - 1
@@ -119,7 +132,10 @@ struct TransferEvents: Sendable {
                 size.accept(count)
                 return try JSONNode(parsing: page + [UInt8(ascii: "]")])
             } catch let failure as ChainReader.Failure where !failure.isRateLimit {
-                guard size.refuse(count, addresses: words.count) else { throw failure }
+                guard failure.code != Self.prunedCode else { throw failure }
+                if size.refuse(count, addresses: words.count) { continue }
+                guard spareTries > 0 else { throw failure }
+                spareTries -= 1
             }
         }
     }
@@ -128,12 +144,29 @@ struct TransferEvents: Sendable {
     private func read(_ page: JSONNode, after first: Int64, _ take: (Event) -> Void) throws -> Int64 {
         let parts = try page.list()
         guard let last = try parts.first?.whole(), last > first else { throw page.refusal(.outOfRange, "is empty") }
+        var listed: [(identity: Identity, event: Event)] = []
+        var removed: Set<Identity> = []
         for node in try parts.dropFirst().flatMap({ try $0.list() }) {
             let log = try node.object()
             guard let flow = try flow(in: log) else { continue }
+            let identity = try Identity(
+                transaction: log.required("transactionHash").hex(count: 32), blockHash: log["blockHash"]?.hex(),
+                index: log["logIndex"]?.whole())
+            if try log["removed"]?.truth() == true {
+                removed.insert(identity)
+                continue
+            }
+            // Another page asks for the other blocks.
             let block = try log.required("blockNumber").whole()
-            guard block > first, block <= last else { throw node.refusal(.outOfRange, "is from another block") }
-            take(Event(transaction: try log.required("transactionHash").hex(count: 32), block: block, flow: flow))
+            guard block > first, block <= last else { continue }
+            listed.append((identity, Event(transaction: identity.transaction, block: block, flow: flow)))
+        }
+        listed.removeAll { removed.contains($0.identity) }
+        // A transaction is in one block only.
+        let blocks = Dictionary(listed.map { ($0.identity.transaction, $0.identity) }) { _, later in later }
+        var taken: Set<Identity> = []
+        for (identity, event) in listed where blocks[identity.transaction]?.blockHash == identity.blockHash {
+            if identity.index == nil || taken.insert(identity).inserted { take(event) }
         }
         return last
     }
@@ -144,29 +177,36 @@ struct EventMerger {
     private(set) var executions: [Execution]
     private var places: [String: Int] = [:]
     private let receiptCount: Int
-    /// The events in receipts that the scan has yet to show.
-    private var awaited: Int
+    /// The events in receipts that the scan has yet to show, by the place of their transaction.
+    private var awaited: [Int: [Flow]] = [:]
 
-    init(_ withReceipts: consuming [Execution]) {
+    /// - Parameter first: the block after which the scan begins.
+    init(_ withReceipts: consuming [Execution], after first: Int64) {
         executions = withReceipts
         receiptCount = executions.count
-        awaited = executions.reduce(0) { $0 + $1.flows.count { $0.asset != Flow.coin } }
-        for (place, execution) in executions.enumerated() { places[execution.id] = place }
+        for (place, execution) in executions.enumerated() {
+            places[execution.id] = place
+            if execution.block > first { awaited[place] = execution.flows.filter { $0.asset != Flow.coin } }
+        }
     }
 
     mutating func add(_ event: TransferEvents.Event, id: String) {
         let place = places[id] ?? executions.count
-        guard place >= receiptCount else { return awaited -= 1 }
+        guard place >= receiptCount else {
+            if let index = awaited[place]?.firstIndex(of: event.flow) { awaited[place]?.remove(at: index) }
+            return
+        }
         if place == executions.count {
             places[id] = place
             executions.append(Execution(id: id, block: event.block))
         }
-        executions[place].flows.append(event.flow)
+        // After a reorg, a provider can list a transaction in two blocks.
+        if executions[place].block == event.block { executions[place].flows.append(event.flow) }
     }
 
     /// A node that prunes or cuts its events says nothing about that.
     func requireAllEvents(in scope: ChainScope) throws(ChainReader.Failure) {
-        guard awaited != 0 else { return }
+        guard awaited.values.contains(where: { !$0.isEmpty }) else { return }
         scope.slices.discard()
         throw .lacks("all Transfer events for the period")
     }

@@ -40,6 +40,8 @@ struct LoggedTransaction: Sendable {
     let approvers: [String]
     /// Whether it only uses up a nonce.
     var isCancellation = false
+    /// The most that it can cost; nil if the log doesn't say.
+    var highestFee: Amount?
 }
 
 /// A signature that lets someone else move tokens, without a nonce of the wallet.
@@ -70,6 +72,8 @@ struct ChainLog: Sendable {
     /// The names of recipients and the units of tokens, by their addresses.
     var recipients: [String: String] = [:]
     var units: [String: Coin] = [:]
+
+    func has(_ nonce: Int64, of address: String) -> Bool { nonces[address]?.contains(nonce) == true }
 
     /// How many of these nonces no logged transaction has.
     func countOfLacking(_ nonces: Range<Int64>, of address: String) -> Int {
@@ -217,7 +221,8 @@ package struct LoggedBooks: Sendable {
             time: entry.time, entry: entry.name, payer: payer, id: entry.transactionID,
             nonce: entry.nonce.map { Int64($0) }, flows: flows,
             paymentID: entry.paymentID, note: entry.note, caller: entry.caller.map { shared($0) },
-            approvers: signature.approvers, isCancellation: signature.purpose == .cancellation)
+            approvers: signature.approvers, isCancellation: signature.purpose == .cancellation,
+            highestFee: entry.movements.last { $0.action == .fee }?.amount)
         chains[chain, default: ChainLog()].add(transaction)
     }
 
