@@ -26,7 +26,7 @@ from signer_process import running_signer
 ROWS, LIMITED_ROWS, FROZEN_PAYMENTS = 1000, 200, 3
 UNLIMITED, LIMITED = Plan(), Plan(calls=15, latency=0.1)
 BACKOFF_SECONDS, FREEZE_SECONDS = 60, 180
-BLOCK_SECONDS = {EVM: 2, Solana: 0.4, Tron: 3}  # The first is Base's.
+BLOCK_SECONDS = {EVM: 2, Solana: 0.2, Tron: 3}  # The first is Base's.
 EVM_FINALITY = 12  # blocks. Base's own finality would take a quarter of an hour.
 
 

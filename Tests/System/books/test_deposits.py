@@ -19,6 +19,7 @@ from instances import ROOT, wait_until
 from payer import TOKEN, raising
 from run_length import run_length
 from signer_process import running_signer
+from solana_chain import TOWER_FINALITY
 
 DEPOSITS = run_length(short=12, long=1000, variable="RENCLAVE_DEPOSITS")
 
@@ -75,6 +76,8 @@ def test_a_sweep_tops_up_moves_everything_and_begins_again_only_when_it_is_final
 
 def test_a_sweep_that_is_killed_after_each_broadcast_pays_each_step_once(business):
     ledger, deposit = business.ledger, business.deposit_address(1)
+    if ledger.network == "solana":
+        ledger.chain.finality = TOWER_FINALITY  # The last run must find a move that isn't final.
     ledger.deposit(business.hot, coins=ledger.float)
     ledger.deposit(deposit, dollars=250)
     before = ledger.count()

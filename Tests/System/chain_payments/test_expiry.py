@@ -20,7 +20,7 @@ def test_coins_and_tokens_are_paid_once_and_become_final(payer, chain):
     assert [each.get("state", each) for each in sent] == ["sent", "sent"]
     assert (sent[0]["chain"], sent[0]["from"], sent[0]["to"]) == (chain.name, chain.address, chain.ann)
     chain.mine()
-    assert not payer.reaches("invoice", "mined")["final"]
+    assert payer.reaches("invoice", "mined")["final"] == (chain is payer.solana)
     chain.finalize()
     assert [payer.is_final(name)["transaction_id"] for name in ("invoice", "coins")] == chain.mined()
     repeated = order(payer, chain)

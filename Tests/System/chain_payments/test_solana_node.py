@@ -9,10 +9,20 @@ import time
 
 import pytest
 import requests
-from solana_chain import FULL_BLOCK, TOKEN_2022, USDC, VOTE
+from solana_chain import TOKEN_2022, TOWER_FINALITY, USDC
 from solana_cluster import ACCOUNTS, ANN, SOL, TOKEN, readable, writable
 from solana_node import MAINNET, SEND, SolanaNode
-from solana_rpc import BEHIND, CLEANED_UP, NO_HISTORY, NOT_AVAILABLE, NOT_IN_ARCHIVE, NOT_INDEXED, SKIPPED, RPCError
+from solana_rpc import (
+    BEHIND,
+    CLEANED_UP,
+    NO_HISTORY,
+    NOT_AVAILABLE,
+    NOT_IN_ARCHIVE,
+    NOT_INDEXED,
+    SKIPPED,
+    UNKNOWN_CURSOR,
+    RPCError,
+)
 from solders.compute_budget import set_compute_unit_price
 from solders.hash import Hash
 from solders.instruction import Instruction
@@ -85,7 +95,21 @@ def test_a_blockhash_works_until_one_block_after_its_last_valid_height(node, lat
     assert (node.chain.head.height, node.chain.balance(ANN)) == (last + late, paid)
 
 
-def test_a_duplicate_is_executed_once_and_finalized_later(node):
+def test_a_block_is_final_at_once_and_a_blockhash_lasts_half_a_minute_of_slots(node):
+    signature, first = send(node, signed(node, pay())), node.chain.head
+    node.pass_blocks()
+    assert (status(node, signature)["confirmationStatus"], history(node)) == ("finalized", [signature])
+    assert call(node, "getEpochInfo") == call(node, "getEpochInfo", CONFIRMED)
+    node.pass_blocks(200)
+    listed = [call(node, "getBlock", slot, {"transactionDetails": "signatures"})
+              for slot in call(node, "getBlocksWithLimit", first.slot + 1, 201)]
+    assert [each["signatures"] for each in listed] == [[signature]] + [[]] * 200
+    slots = listed[-1]["parentSlot"] - listed[1]["parentSlot"]
+    assert abs(listed[-2]["blockTime"] - listed[0]["blockTime"] - slots * 30 / 150) <= 1
+
+
+def test_under_towerbft_a_duplicate_is_executed_once_and_finalized_later(node):
+    node.chain.finality = TOWER_FINALITY
     transaction = signed(node, pay())
     for _ in range(32):
         signature = send(node, transaction)
@@ -98,6 +122,7 @@ def test_a_duplicate_is_executed_once_and_finalized_later(node):
 
 
 def test_a_simulation_needs_no_signature_but_a_block_does(node):
+    node.chain.finality = TOWER_FINALITY
     send(node, signed(node, pay(6 * SOL)))
     node.pass_blocks()
     unsigned = VersionedTransaction.populate(signed(node, pay(5 * SOL)).message, [Signature.default()])
@@ -126,6 +151,8 @@ def test_tokens_move_unless_the_account_is_frozen(node, program, fee, received):
         writable(source), readable(USDC), writable(target), readable(PAYER, True), readable(REFERENCE)])
     first = send(node, signed(node, create, transfer))
     node.finalize()
+    message = call(node, "getTransaction", first)["transaction"]["message"]
+    assert (message["accountKeys"][0], message["header"]["numRequiredSignatures"]) == (str(PAYER), 1)
     balances = call(node, "getTransaction", first, BASE64)["meta"]["postTokenBalances"]
     assert {each["owner"]: int(each["uiTokenAmount"]["amount"]) for each in balances} == {
         str(PAYER): 900, str(ANN): received}
@@ -137,7 +164,7 @@ def test_tokens_move_unless_the_account_is_frozen(node, program, fee, received):
     assert (history(node, limit=1), history(node, before=second)) == ([second], [first])
 
 
-@pytest.mark.parametrize(("fault", "code"), [("pruned_below", CLEANED_UP), ("gap", SKIPPED)])
+@pytest.mark.parametrize(("fault", "code"), [("pruned_below", CLEANED_UP), ("gap", SKIPPED), ("hole", NOT_IN_ARCHIVE)])
 def test_missing_history_is_silent_but_shows_in_the_block_heights(node, fault, code):
     def last_height():
         slots = call(node, "getBlocksWithLimit", latest["context"]["slot"], 153)
@@ -150,21 +177,53 @@ def test_missing_history_is_silent_but_shows_in_the_block_heights(node, fault, c
     assert last_height() == latest["value"]["lastValidBlockHeight"] + 2
     setattr(node, fault, slot + 1 if fault == "pruned_below" else range(slot, slot + 1))
     assert (history(node), status(node, signature), call(node, "getTransaction", signature, BASE64)) == ([], None, None)
+    assert error_code(node, "getSignaturesForAddress", str(REFERENCE), {"before": signature}) == UNKNOWN_CURSOR
     assert last_height() > latest["value"]["lastValidBlockHeight"] + 2
     assert error_code(node, "getBlock", slot, HEADER) == error_code(node, "getBlockTime", slot) == code
     node.has_archive, node.pruned_below, node.gap = True, slot + 1, range(slot, slot + 1)
     assert error_code(node, "getBlock", slot, HEADER) == NOT_IN_ARCHIVE
 
 
-def test_only_some_methods_reveal_that_a_node_lags(node):
-    send(node, signed(node, pay()))
+def test_a_fresh_ledger_has_the_accounts_but_nothing_before_its_first_block(node):
+    signature = send(node, signed(node, pay()))
+    node.pass_blocks(2)
+    slot = status(node, signature)["slot"]
+    node.restart_with_fresh_ledger()
+    assert (status(node, signature), history(node)) == (None, []) and call(node, "getFirstAvailableBlock") > slot
+    assert call(node, "getMultipleAccounts", [str(ANN)])["value"][0]["lamports"] == SOL
+    node.is_superbank = True
+    assert error_code(node, "getBlock", slot, HEADER) == NOT_IN_ARCHIVE
+
+
+def test_superbank_lists_the_blocks_in_a_window_of_slots(node):
+    first = node.chain.head.slot + 1
+    node.chain.pass_time(10)
+    assert call(node, "getBlocksWithLimit", first, 1) == [first + 49]
+    node.is_superbank = True
+    assert [call(node, "getBlocksWithLimit", first, limit) for limit in (49, 50)] == [[], [first + 49]]
+
+
+@pytest.mark.parametrize(("fault", "code"), [({"lag": lambda: 1}, NOT_AVAILABLE), ({"index_lag": 1}, NOT_INDEXED)])
+def test_a_backend_that_lags_leaves_out_transactions_silently_unless_the_call_names_a_slot(node, fault, code):
+    signature = send(node, signed(node, pay()))
     node.finalize()
-    slot, node.lag = call(node, "getEpochInfo")["absoluteSlot"], lambda: 1
-    assert history(node) == []
-    assert error_code(node, "getSignaturesForAddress", str(REFERENCE), {"minContextSlot": slot}) == BEHIND
-    assert error_code(node, "getBlock", slot, HEADER) == NOT_AVAILABLE
-    node.lag, node.index_lag = lambda: 0, 33
-    assert (history(node, minContextSlot=slot), error_code(node, "getBlock", slot, HEADER)) == ([], NOT_INDEXED)
+    slot = call(node, "getEpochInfo")["absoluteSlot"]
+    reaching = BASE64 | {"minContextSlot": slot, "commitment": "finalized", "searchTransactionHistory": True}
+    vars(node).update(fault)
+    assert (history(node), call(node, "getTransaction", signature, BASE64)) == ([], None)
+    for method, subject in ("getSignaturesForAddress", str(REFERENCE)), ("getTransaction", signature), (
+            "getSignatureStatuses", [signature]):
+        assert error_code(node, method, subject, reaching) == BEHIND
+    assert error_code(node, "getBlock", slot, HEADER) == error_code(node, "getBlockTime", slot) == code
+    node.lag, node.is_superbank = lambda: 1, True
+    assert error_code(node, "getBlockTime", slot) == NOT_IN_ARCHIVE
+    assert error_code(node, "getBlocksWithLimit", slot, 1, {"minContextSlot": slot}) == BEHIND
+
+
+def test_each_call_through_a_balancer_can_reach_another_backend(node):
+    node.lag_sometimes()
+    heights = {call(node, "getEpochInfo")["blockHeight"] for _ in range(20)}
+    assert heights == {node.chain.head.height - 2, node.chain.head.height}
 
 
 def test_errors_arrive_over_http(node):
@@ -180,19 +239,13 @@ def test_errors_arrive_over_http(node):
         assert (post("getGenesisHash").status_code, node.count("getGenesisHash")) == (429, 2)
 
 
-def test_a_vote_is_known_like_any_transaction_until_the_node_loses_its_index(node):
+def test_a_node_that_has_lost_its_index_still_has_the_transaction_and_its_block(node):
     own = send(node, signed(node, pay()))
     node.pass_blocks(400)
-    slot, listed = status(node, own)["slot"], {"transactionDetails": "signatures"}
-    vote, last = call(node, "getBlock", slot, listed)["signatures"]
-    assert status(node, vote) == status(node, own) and [each.signature for each in node.chain.mined()] == [last]
-    assert call(node, "getSignaturesForAddress", str(VOTE), {"before": own})[0]["signature"] == vote
+    slot = status(node, own)["slot"]
     node.unindexed = range(slot + 1)
-    assert (status(node, vote), status(node, own), history(node)) == (None, None, [])
-    assert [call(node, "getTransaction", each, BASE64)["slot"] for each in (vote, own)] == [slot, slot]
-    node.chain.votes_per_block = FULL_BLOCK
-    node.pass_blocks()
-    assert len({*call(node, "getBlock", node.chain.head.slot, listed | CONFIRMED)["signatures"]}) == FULL_BLOCK
+    assert (status(node, own), history(node), call(node, "getTransaction", own, BASE64)["slot"]) == (None, [], slot)
+    assert call(node, "getBlock", slot, {"transactionDetails": "signatures"})["signatures"] == [own]
 
 
 def test_a_busy_leader_drops_what_offers_too_little(node):
@@ -207,8 +260,7 @@ def test_an_idle_node_is_behind_only_if_the_test_says_so(node):
         return call(node, "getBlockTime", call(node, "getLatestBlockhash")["context"]["slot"])
 
     began, head = int(time.time()), node.chain.head
-    for block in node.chain.blocks:
-        block.time -= 600
+    node.chain.redate(-600)
     assert finalized_time() >= began and node.chain.head is head
     node.fall_behind()
     send(node, signed(node, pay()))

@@ -160,7 +160,8 @@ class Solana(Ledger):
         self.node.pass_blocks()
 
     def finalize(self):
-        self.node.finalize()
+        """The books end a little before the finalized block."""
+        self.node.pass_blocks(40 + self.chain.finality)
 
     def mining(self):
         """On demand, so that no transaction expires while a slow command builds it."""

@@ -2,8 +2,9 @@
 # Copyright (c) the renclave authors
 """Solana's blocks around LiteSVM, which verifies and executes transactions but has no blocks of its own.
 
-Blockhashes expire as in Agave's accounts-db/src/blockhash_queue.rs. There are no forks, durable nonces or lookup
-tables. The setup methods, such as `fund`, leave no transaction, and their result is final at once.
+It follows Agave 4.5.2 under Alpenglow: slots as in runtime/src/slot_params.rs, finality as in
+core/src/commitment_service.rs, and blockhashes as in accounts-db/src/blockhash_queue.rs. There are no forks, durable
+nonces or lookup tables. The setup methods, such as `fund`, leave no transaction, and their result is final at once.
 """
 
 import collections
@@ -28,12 +29,13 @@ from solders.transaction import VersionedTransaction
 
 TOKEN_2022 = Pubkey.from_string("TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb")
 USDC = Pubkey.from_string("EPjFWdd5AufqSSqeM2qN1xzybapC8G4wEGGkZwyTDt1v")
-BLOCKHASH_AGE, FINALITY = 150, 32  # blocks
-FIRST_SLOT, FIRST_HEIGHT, SLOT_SECONDS = 400_000_000, 378_000_000, 0.4
+BLOCKHASH_AGE = 150  # blocks
+FINALITY, TOWER_FINALITY = 0, 32  # blocks behind the newest. An older local validator still runs TowerBFT.
+FIRST_SLOT, FIRST_HEIGHT, SLOT_SECONDS = 400_000_000, 378_000_000, 0.2
+FIRST_BLOCKS = 40
 TOKEN_ACCOUNT_SIZE, DECIMALS_OFFSET = 165, 44
-VOTE, VALIDATOR = Pubkey.from_string("Vote111111111111111111111111111111111111111"), Keypair.from_seed(b"v" * 32)
-FULL_BLOCK = 1790  # the signatures in a recorded block of mainnet
-LONGEST_IDLE = 18  # seconds; at the real pace, a finalized block is younger
+USUAL_LAG = 2  # blocks by which a healthy backend can be behind another
+LONGEST_IDLE = 8  # seconds; a signer accepts a finalized block that is almost twice as old
 
 Address = Pubkey | str
 
@@ -60,7 +62,6 @@ class Block:
     time: float
     hash: Hash = dataclasses.field(default_factory=lambda: Hash(os.urandom(32)))
     executed: list[str] = dataclasses.field(default_factory=list)  # signatures
-    votes: list[str] | None = None  # signed when the block is first read
 
     @property
     def last_valid_height(self) -> int:
@@ -93,7 +94,7 @@ class Mined:
     outcome: Outcome
     before: list[Account | None]
     after: list[Account | None]
-    index: int  # Votes come first in a block, and have negative ones.
+    index: int  # in its block
 
     @property
     def position(self) -> tuple[int, int]:
@@ -107,29 +108,30 @@ class Mined:
 class SolanaChain:
     """A block is confirmed at once, and finalized `finality` blocks later. Every seventh block follows skipped slots.
 
-    The first block is an hour old. A new block has the time of `clock`, or its parent's plus 0.4 seconds per slot if
-    that is later. Each block has votes, which nodes report like other transactions, but `mined` leaves out.
+    The first block is an hour old, and the others lead up to the present. A new block has the time of `clock`, or its
+    parent's plus 0.2 seconds per slot if that is later. Votes are no transactions, so most blocks are empty.
     """
 
     def __init__(self, finality: int = FINALITY) -> None:
         self.lock, self.finality = threading.RLock(), finality
         self.svm = LiteSVM().with_blockhash_check(False).with_transaction_history(0)
         self.clock: Callable[[], float] = time.time
-        self.votes_per_block = 1  # or FULL_BLOCK
+        self.slot_seconds = SLOT_SECONDS  # With 0, no block is ahead of the clock.
         self.lowest_price = 0  # Leaders drop a transaction that offers fewer micro-lamports per compute unit.
         self.blocks: list[Block] = []
         self.pending: list[VersionedTransaction] = []
         self.by_signature: dict[str, Mined] = {}
         self.by_address: dict[Pubkey, list[Mined]] = collections.defaultdict(list)
-        self._votes: dict[str, tuple[Block, int]] = {}
         self._by_hash: dict[Hash, Block] = {}
         self._by_message: dict[bytes, Mined] = {}
         self._earlier: dict[Pubkey, list[tuple[int, Account | None]]] = collections.defaultdict(list)
         self._issuer = Keypair()
         self.fund(self._issuer.pubkey(), 1000 * SOL)
         self._append(Block(FIRST_HEIGHT, FIRST_SLOT, time.time() - 3600))
-        for _ in range(finality + 8):
-            self._grow(slot_seconds=0)
+        for _ in range(FIRST_BLOCKS):
+            self._grow()
+        for block in self.blocks[1:]:
+            block.time = self.blocks[0].time + 3600 - (self.head.slot - block.slot) * SLOT_SECONDS
 
     @property
     def head(self) -> Block:
@@ -142,11 +144,11 @@ class SolanaChain:
         self.blocks.append(block)
         self._by_hash[block.hash] = block
 
-    def _grow(self, slot_seconds: float = SLOT_SECONDS) -> None:
+    def _grow(self) -> None:
         parent = self.head
         slots = 3 if parent.height % 7 == 0 else 1
         self._append(Block(parent.height + 1, parent.slot + slots,
-                           max(self.clock(), parent.time + slots * slot_seconds)))
+                           max(self.clock(), parent.time + slots * self.slot_seconds)))
 
     def pass_blocks(self, count: int = 1) -> None:
         """The first block executes the pending transactions. Those that it can't include are lost."""
@@ -158,34 +160,27 @@ class SolanaChain:
                     if not self._obstacle(transaction, parent) and unit_price(transaction) >= self.lowest_price:
                         self._execute(transaction)
 
+    def pass_time(self, seconds: float, blocks: int = 1) -> None:
+        """The blocks so far end this long ago. Empty ones are spread up to the present, between skipped slots."""
+        with self.lock:
+            self.redate(self.clock() - seconds - self.head.time)
+            for _ in range(blocks):
+                parent, slots = self.head, max(1, round(seconds / blocks / SLOT_SECONDS))
+                self._append(Block(parent.height + 1, parent.slot + slots, parent.time + seconds / blocks))
+
+    def redate(self, seconds: float) -> None:
+        for block in self.blocks:
+            block.time += seconds
+
     def keep_time(self) -> None:
-        """Redate the newest blocks, so that an idle chain doesn't look behind. New ones would finalize transactions."""
-        now = self.clock()
-        if now - self.ancestor(self.head, self.finality).time > LONGEST_IDLE:
-            for block in self.blocks[-1 - self.finality:]:
+        """Redate the newest blocks, so that an idle chain doesn't look behind. New ones would expire transactions."""
+        now, newest = self.clock(), self.blocks[-1 - self.finality - USUAL_LAG:]
+        if now - newest[0].time > LONGEST_IDLE:
+            for block in newest:
                 block.time = max(block.time, now)
-
-    def _vote(self, block: Block, index: int) -> Mined:
-        """It has a valid signature, but isn't executed."""
-        instruction = Instruction(VOTE, struct.pack("<Qq", block.slot, index), [])
-        message = Message.new_with_blockhash([instruction], VALIDATOR.pubkey(), self.ancestor(block, 1).hash)
-        before, after = ([Account(lamports, b"", Pubkey.default()), None] for lamports in (SOL, SOL - 5000))
-        return Mined(VersionedTransaction(message, [VALIDATOR]), block, Outcome(None, 5000, 2100), before, after, index)
-
-    def votes(self, block: Block) -> list[str]:
-        if block.votes is None:
-            places = {self._vote(block, index).signature: (block, index) for index in range(-self.votes_per_block, 0)}
-            block.votes = [*places]
-            self._votes |= places
-        return block.votes
-
-    def find(self, signature: str) -> Mined | None:
-        return self._vote(*self._votes[signature]) if signature in self._votes else self.by_signature.get(signature)
 
     def history(self, address: Pubkey) -> Iterator[Mined]:
         """Newest first."""
-        if address in (VOTE, VALIDATOR.pubkey()):
-            return (self.find(each) for block in reversed(self.blocks) for each in reversed(self.votes(block)))
         return reversed(self.by_address.get(address, []))
 
     def submit(self, raw: bytes) -> str:

@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A Solana node that responds as Agave does, and has the faults that a test gives it.
+"""A Solana node that responds as Agave or superbank does, and has the faults that a test gives it.
 
 `solana_rpc.py` has its methods, and `solana_chain.py` its blocks and accounts. It makes a block only when told to.
 """
 
 import contextlib
 import json
+import random
 from collections.abc import Callable
 from typing import Any
 
 from background import repeating
 from geth_node import HTTPFailure
 from http_double import JSONServer
-from solana_chain import BLOCKHASH_AGE, FINALITY, SolanaChain
+from solana_chain import BLOCKHASH_AGE, FINALITY, USUAL_LAG, SolanaChain
 from solana_rpc import METHODS, RPCError, View
 
 MAINNET = "5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d"
@@ -28,6 +29,7 @@ class SolanaNode(JSONServer):
     def __init__(self, finality: int = FINALITY, genesis: str = MAINNET, chain: SolanaChain | None = None) -> None:
         super().__init__()
         self.chain, self.genesis = chain or SolanaChain(finality), genesis
+        self.is_superbank = False  # without its head cache; it lists blocks and reports missing ones differently
         self.drops = False  # sendTransaction succeeds, and the transaction is lost
         self.holds = False  # sendTransaction succeeds, and the transaction waits for `release`
         self.lag: Callable[[], int] = lambda: 0  # how many of the newest blocks a call doesn't see
@@ -37,7 +39,7 @@ class SolanaNode(JSONServer):
         self.has_archive = False  # long-term storage still serves the pruned slots
         self.unindexed = range(0)  # slots with blocks and transactions, but without statuses or histories
         self.gap = range(0)  # slots that the ledger doesn't have, as after a restart from a snapshot
-        self.hole = range(0)  # slots that a provider's store has lost, whose statuses no cache has either
+        self.hole = range(0)  # slots that superbank's store has lost, whose statuses no cache has either
         self.status_cache_blocks = 300  # getSignatureStatuses knows this many finalized blocks without the ledger
         self.priority_fee = 0  # micro-lamports per compute unit, in each recent block
         self.http_status: int | None = None  # what a proxy returns for every call, such as 429
@@ -61,14 +63,24 @@ class SolanaNode(JSONServer):
     def fall_behind(self, seconds: int = 3600) -> None:
         """The blocks so far become this much older, and this node sees no later one until `catch_up`."""
         with self.chain.lock:
-            for block in self.chain.blocks:
-                block.time -= seconds
+            self.chain.redate(-seconds)
             last = self.chain.head.height
             self.lag = lambda: self.chain.head.height - last
             self.pass_blocks(BLOCKHASH_AGE + 2 + self.chain.finality)
 
+    def lag_sometimes(self, share: float = 0.5, blocks: int = USUAL_LAG, seed: int = 0) -> None:
+        """As behind a load balancer, this share of the calls reaches a backend that is behind, until `catch_up`."""
+        dice = random.Random(seed)
+        self.lag = lambda: blocks if dice.random() < share else 0
+
     def catch_up(self) -> None:
         self.lag = lambda: 0
+
+    def restart_with_fresh_ledger(self) -> None:
+        """Its history begins with the finalized block."""
+        with self.chain.lock:
+            self.pruned_below = self.chain.ancestor(self.chain.head, self.chain.finality).slot
+            self.status_cache_blocks = 0
 
     def mining(self, seconds: float, on_demand: bool = False) -> contextlib.AbstractContextManager[None]:
         """For real timers: a block at this interval; on demand, only until all transactions are finalized."""

@@ -2,8 +2,9 @@
 # Copyright (c) the renclave authors
 """The JSON-RPC methods of a Solana node.
 
-Shapes, limits and error codes follow Agave at commit 83f18656: rpc/src/rpc.rs and rpc-client-api/src/custom_error.rs.
-The error messages are our own, so a client can rely only on the codes. The only encoding is base64.
+Shapes, limits and error codes follow Agave 4.5.2 (rpc/src/rpc.rs and rpc-client-api/src/custom_error.rs), and for
+holes solana-rpc/superbank 0.8.1 (crates/superbank-rpc/src/handlers/blocks.rs). The error messages are our own, so a
+client can rely only on the codes. The only encoding is base64, except that getTransaction also has json.
 """
 
 import base64
@@ -13,6 +14,7 @@ import operator
 from collections.abc import Callable
 from typing import Any
 
+from embit import base58
 from solana_chain import (
     DECIMALS_OFFSET,
     TOKEN_2022,
@@ -32,7 +34,8 @@ from solders.transaction import SanitizeError, VersionedTransaction
 
 CLEANED_UP, PREFLIGHT_FAILED, NOT_AVAILABLE, SKIPPED, NOT_IN_ARCHIVE = -32001, -32002, -32004, -32007, -32009
 NO_HISTORY, NOT_INDEXED, UNSUPPORTED_VERSION, BEHIND, INVALID = -32011, -32014, -32015, -32016, -32602
-EPOCH_SLOTS, PACKET_SIZE = 432_000, 1232
+UNKNOWN_CURSOR = -32020
+EPOCH_SLOTS, PACKET_SIZE, VERSION_1_SIZE, VERSION_1 = 432_000, 1232, 4096, b"\x81"
 SLOT = operator.attrgetter("slot")
 
 Config = dict | None
@@ -66,7 +69,7 @@ def encoded(data: bytes) -> list[str]:
 def decoded(text: str, config: Config) -> VersionedTransaction:
     require_base64(config)
     raw = base64.b64decode(text, validate=True)
-    require_at_most(len(raw), PACKET_SIZE)
+    require_at_most(len(raw), VERSION_1_SIZE if raw.startswith(VERSION_1) else PACKET_SIZE)
     transaction = VersionedTransaction.from_bytes(raw)
     try:
         transaction.sanitize()
@@ -75,8 +78,25 @@ def decoded(text: str, config: Config) -> VersionedTransaction:
     return transaction
 
 
+def as_json(transaction: VersionedTransaction) -> dict:
+    message, header = transaction.message, transaction.message.header
+    return {"signatures": [*map(str, transaction.signatures)], "message": {
+        "header": {"numRequiredSignatures": header.num_required_signatures,
+                   "numReadonlySignedAccounts": header.num_readonly_signed_accounts,
+                   "numReadonlyUnsignedAccounts": header.num_readonly_unsigned_accounts},
+        "accountKeys": [*map(str, message.account_keys)], "recentBlockhash": str(message.recent_blockhash),
+        "instructions": [{"programIdIndex": each.program_id_index, "accounts": [*each.accounts],
+                          "data": base58.encode(each.data), "stackHeight": 1} for each in message.instructions]}}
+
+
+def require_reached(block: Block, config: Config) -> Block:
+    if block.slot < option(config, "minContextSlot", 0):
+        raise RPCError("The node is behind minContextSlot", BEHIND, {"contextSlot": block.slot})
+    return block
+
+
 def in_context(block: Block, value: Any) -> dict:
-    return {"context": {"apiVersion": "3.1.0", "slot": block.slot}, "value": value}
+    return {"context": {"apiVersion": "4.5.2", "slot": block.slot}, "value": value}
 
 
 def blockhash(block: Block) -> dict:
@@ -106,10 +126,14 @@ class View:
         commitment = option(config, "commitment", "finalized")
         if commitment not in ("finalized", "confirmed") and not (commitment == "processed" and allows_processed):
             raise RPCError(f"This method doesn't support the commitment {commitment}")
-        block = self.finalized if commitment == "finalized" else self.head
-        if block.slot < option(config, "minContextSlot", 0):
-            raise RPCError("The node is behind minContextSlot", BEHIND, {"contextSlot": block.slot})
-        return block
+        return require_reached(self.finalized if commitment == "finalized" else self.head, config)
+
+    def history_tip(self, config: Config) -> Block:
+        """Finalized history ends with the last block whose statuses are written."""
+        self.require_history()
+        tip = self.tip(config, allows_processed=False)
+        is_finalized = option(config, "commitment", "finalized") == "finalized"
+        return require_reached(min(tip, self.indexed, key=SLOT), config) if is_finalized else tip
 
     def require_history(self) -> None:
         if not self.node.has_history:
@@ -171,19 +195,20 @@ class View:
         return str(transaction.signatures[0])
 
     def find(self, signature: str) -> Mined | None:
-        return self.chain.find(str(Signature.from_string(signature)))
+        return self.chain.by_signature.get(str(Signature.from_string(signature)))
 
     def statuses(self, signatures: list[str], config: Config = None) -> dict:
-        """Agave ignores a commitment and minContextSlot here."""
+        """The commitment is `processed` by default."""
         require_at_most(len(signatures), 256)
         if searches := option(config, "searchTransactionHistory", False):
             self.require_history()
-        return in_context(self.head, [self._status(self.find(each), searches) for each in signatures])
+        config = (config or {}) | {"commitment": option(config, "commitment", "processed")}
+        tip = self.history_tip(config) if searches and config["commitment"] == "finalized" else self.tip(config)
+        return in_context(tip, [self._status(self.find(each), searches, tip) for each in signatures])
 
-    def _status(self, mined: Mined | None, searches: bool) -> dict | None:
+    def _status(self, mined: Mined | None, searches: bool, tip: Block) -> dict | None:
         forgotten = self.finalized.height - self.node.status_cache_blocks
-        is_cached = (mined and forgotten < mined.block.height <= self.head.height
-                     and mined.block.slot not in self.node.hole)
+        is_cached = (mined and forgotten < mined.block.height <= tip.height and mined.block.slot not in self.node.hole)
         if not is_cached and not (searches and self.in_index(mined, self.finalized)):
             return None
         confirmation = self.confirmation(mined)
@@ -192,30 +217,35 @@ class View:
             "confirmations": None if confirmation == "finalized" else self.head.height - mined.block.height}
 
     def signatures(self, address: str, config: Config = None) -> list[dict]:
-        """Newest first. Missing history is no error, and neither is a `before` that the node doesn't know."""
+        """Newest first. Missing history is no error, unless `before` or `until` is in it."""
         limit = option(config, "limit", 1000)
         if not 1 <= limit <= 1000:
             raise RPCError("The limit must be between 1 and 1000")
-        self.require_history()
-        tip = self.tip(config, allows_processed=False)
+        tip = self.history_tip(config)
         found = (each for each in self.chain.history(key(address)) if self.in_index(each, tip))
-        before, until = (self.chain.find(option(config, name)) for name in ("before", "until"))
-        if option(config, "before"):
-            found = (each for each in found if each.position < before.position) if self.in_index(before, tip) else ()
-        if self.in_index(until, tip):
+        before, until = (self._cursor(option(config, name), tip) for name in ("before", "until"))
+        if before:
+            found = (each for each in found if each.position < before.position)
+        if until:
             found = itertools.takewhile(lambda each: each.position > until.position, found)
         return [{"signature": each.signature, "slot": each.block.slot, "err": each.outcome.err, "memo": None,
                  "blockTime": int(each.block.time), "confirmationStatus": self.confirmation(each)}
                 for each in itertools.islice(found, limit)]
 
+    def _cursor(self, signature: str | None, tip: Block) -> Mined | None:
+        mined = self.find(signature) if signature else None
+        if signature and not self.in_index(mined, tip):
+            raise RPCError(f"The node doesn't have the transaction {signature}", UNKNOWN_CURSOR)
+        return mined
+
     def transaction(self, signature: str, config: Config = None) -> dict | None:
-        self.require_history()
-        require_base64(config)
-        mined, tip = self.find(signature), self.tip({"commitment": option(config, "commitment")}, False)
+        tip, mined = self.history_tip(config), self.find(signature)
+        if not (is_json := option(config, "encoding", "json") == "json"):
+            require_base64(config)
         if not self.in_history(mined, tip):
             return None
         version = "legacy" if isinstance(mined.transaction.message, Message) else int(
-            bytes(mined.transaction)[0] == 0x81)
+            bytes(mined.transaction).startswith(VERSION_1))
         newest = option(config, "maxSupportedTransactionVersion")
         knows_versions = newest is not None
         if version != "legacy" and not (knows_versions and version <= newest):
@@ -230,8 +260,9 @@ class View:
             meta[f"{prefix}TokenBalances"] = [
                 self._token_balance(each) | {"accountIndex": index} for index, each in enumerate(accounts)
                 if is_token_account(each) and each.owner in mined.transaction.message.account_keys]
+        content = as_json(mined.transaction) if is_json else encoded(bytes(mined.transaction))
         return {"slot": mined.block.slot, "blockTime": int(mined.block.time), "meta": meta,
-                "transaction": encoded(bytes(mined.transaction))} | ({"version": version} if knows_versions else {})
+                "transaction": content} | ({"version": version} if knows_versions else {})
 
     def _token_balance(self, account: Account) -> dict:
         mint, amount = Pubkey(account.data[:32]), token_amount(account)
@@ -246,25 +277,39 @@ class View:
         return self.chain.blocks[bisect.bisect_left(self.chain.blocks, slot, key=SLOT):]
 
     def slots(self, start: int, limit: int, config: Config = None) -> list[int]:
-        """Pruned slots and gaps are left out without an error. This works without transaction history."""
+        """Pruned slots and gaps are left out without an error. This works without transaction history.
+
+        Agave's limit counts blocks, but superbank's counts slots.
+        """
         require_at_most(limit, 500_000)
         tip = self.tip(config, allows_processed=False)
-        return [each.slot for each in self.blocks_from(start) if each.slot <= tip.slot and self.stores(each)][:limit]
+        last = min(tip.slot, start + limit - 1) if self.node.is_superbank else tip.slot
+        stored = (each.slot for each in self.blocks_from(start) if each.slot <= last and self.stores(each))
+        return [*itertools.islice(stored, limit)]
 
     def first_slot(self) -> int:
         return next((each.slot for each in self.chain.blocks if self.stores(each)), 0)
 
     def stored_block(self, slot: int, tip: Block) -> Block:
+        if self.indexed.slot < slot <= tip.slot:
+            raise RPCError(f"The statuses of slot {slot} aren't written yet", NOT_INDEXED)
         block = self.blocks_from(slot)[0] if slot <= tip.slot else None
         if block and block.slot == slot and self.stores(block):
             return block
         if slot > self.finalized.slot:
             raise RPCError(f"There is no block at slot {slot} yet", NOT_AVAILABLE)
-        if slot >= max(self.node.pruned_below, self.chain.blocks[0].slot):
-            raise RPCError(f"Slot {slot} is empty, or in a gap of the ledger", SKIPPED)
-        if self.node.has_archive:
+        is_pruned = slot < max(self.node.pruned_below, self.chain.blocks[0].slot)
+        if self.node.is_superbank or slot in self.node.hole or (is_pruned and self.node.has_archive):
             raise RPCError(f"Slot {slot} is empty, or in a gap of the archive", NOT_IN_ARCHIVE)
-        raise RPCError(f"Slot {slot} is pruned; the ledger starts at {self.first_slot()}", CLEANED_UP)
+        if is_pruned:
+            raise RPCError(f"Slot {slot} is pruned; the ledger starts at {self.first_slot()}", CLEANED_UP)
+        raise RPCError(f"Slot {slot} is empty, or in a gap of the ledger", SKIPPED)
+
+    def block_time(self, slot: int) -> int:
+        """Superbank doesn't tell a slot that it hasn't reached from one that was skipped."""
+        if self.node.is_superbank and slot > self.finalized.slot:
+            raise RPCError(f"Slot {slot} is empty, or in a gap of the archive", NOT_IN_ARCHIVE)
+        return int(self.stored_block(slot, self.head).time)
 
     def block(self, slot: int, config: Config = None) -> dict | None:
         """The first block after a gap is null, because its parent's hash is unknown."""
@@ -272,8 +317,6 @@ class View:
         if (details := option(config, "transactionDetails")) not in ("none", "signatures"):
             raise RPCError("This node supports only transactionDetails: none or signatures")
         tip = self.tip({"commitment": option(config, "commitment")}, allows_processed=False)
-        if self.indexed.slot < slot <= tip.slot:
-            raise RPCError(f"The statuses of slot {slot} aren't written yet", NOT_INDEXED)
         block = self.stored_block(slot, tip)
         parent = self.chain.ancestor(block, 1)
         if parent.slot in self.node.gap:
@@ -281,7 +324,7 @@ class View:
         found = {"blockHeight": block.height, "blockTime": int(block.time), "blockhash": str(block.hash),
                  "parentSlot": parent.slot, "previousBlockhash": str(parent.hash)}
         if details == "signatures":
-            found["signatures"] = self.chain.votes(block) + block.executed
+            found["signatures"] = [*block.executed]
         return found | ({"rewards": []} if option(config, "rewards", True) else {})
 
 
@@ -304,6 +347,6 @@ METHODS: dict[str, Callable[..., Any]] = {
     "getTransaction": View.transaction,
     "getBlocksWithLimit": View.slots,
     "getBlock": View.block,
-    "getBlockTime": lambda view, slot: int(view.stored_block(slot, view.head).time),
+    "getBlockTime": View.block_time,
     "getFirstAvailableBlock": View.first_slot,
 }
