@@ -16,7 +16,7 @@ package import Timing
 package struct Node: Sendable {
     private static let mostAnswerBytes = 32 << 20
 
-    /// Before each repeat of a read.
+    /// Before each repeat of a read that has failed.
     private static let pauses: [Duration] = [.milliseconds(20), .milliseconds(200)]
     private typealias Response = (reply: HTTPReply, isLimited: Bool)
 
@@ -26,6 +26,8 @@ package struct Node: Sendable {
     private let budget: AnswerBudget
     /// False if another node can take over, which is quicker.
     var repeatsTimeouts = true
+    /// Whether its errors can be a ``BackendLag``.
+    var isOnSolana = false
     private let identity = UInt64.random(in: 0...UInt64.max)
 
     /// - Parameter budget: all nodes share one.
@@ -121,20 +123,35 @@ package struct Node: Sendable {
         ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) ? .broadcast : .read
     }
 
-    /// Repeats a read after a server error, a reset or a timeout. A broadcast may have arrived, so it's never repeated.
+    /// Repeats a read after a server error, a reset, a timeout or a backend's lag. A broadcast may have arrived, so
+    /// it's never repeated.
     private func send(
         _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
-        for pause in Self.pauses where purpose == .read {
-            do {
+        guard purpose == .read else { return try await sendOnce(request, for: method, as: purpose, claim) }
+        var (afterFailure, afterLag) = (Self.pauses[...], BackendLag.pauses[...])
+        while true {
+            do throws(SignerError) {
                 let response = try await sendOnce(request, for: method, as: purpose, claim)
-                guard response.reply.status >= 500, !response.isLimited else { return response }
+                guard !response.isLimited else { return response }
+                var pause: Duration?
+                if response.reply.status >= 500 {
+                    pause = afterFailure.popFirst()
+                } else if isOnSolana, BackendLag.mayExplain(response.reply.body, asResponseTo: method) {
+                    pause = afterLag.popFirst()
+                }
+                guard await hasWaited(pause) else { return response }
             } catch {
-                guard error.circumstance == .interruptedCall else { throw error }
+                let pause = error.circumstance == .interruptedCall ? afterFailure.popFirst() : nil
+                guard await hasWaited(pause) else { throw error }
             }
-            guard (try? await clock.pause(for: pause)) != nil else { break }
         }
-        return try await sendOnce(request, for: method, as: purpose, claim)
+    }
+
+    /// False without a pause, and if the task is cancelled.
+    private func hasWaited(_ pause: Duration?) async -> Bool {
+        guard let pause else { return false }
+        return (try? await clock.pause(for: pause)) != nil
     }
 
     private func sendOnce(
@@ -191,7 +208,8 @@ package struct Node: Sendable {
             failure =
                 isDenied
                 ? unavailable(Self.flaw(of: reply))
-                : SignerError(ofNode: error, isLimited: isLimited)
+                : SignerError(
+                    ofNode: error, isLimited: isLimited, isBehind: isOnSolana && BackendLag.isReported(by: error))
         } else if reply.status == 200, let result = answer?["result"] {
             return result
         } else if reply.status == 200, node?.hasNull("result") == true {

@@ -35,6 +35,7 @@ package final class Nodes: Sendable {
         self.all = all.map { node in
             var node = node
             node.repeatsTimeouts = all.count == 1
+            if case .solana? = chain?.network.family { node.isOnSolana = true }
             return node
         }
         named = chain

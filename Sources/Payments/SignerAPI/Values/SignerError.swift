@@ -157,14 +157,18 @@ package struct SignerError: Error, Sendable {
 
     /// The node's own error, such as the data of a revert.
     ///
-    /// - Parameter isLimited: whether it's a ``RateLimit``.
-    package init(ofNode error: JSONNode, isLimited: Bool = false) {
+    /// - Parameters:
+    ///   - isLimited: whether it's a ``RateLimit``.
+    ///   - isBehind: whether it says that the node hasn't reached a block, which another node may have.
+    package init(ofNode error: JSONNode, isLimited: Bool = false, isBehind: Bool = false) {
         let fields = try? error.members(["message", "code"])
         let message = try? fields?["message"]?.string().cut(toScalars: 200)
         let code = fields?["code"].flatMap { Int(String(decoding: $0.written, as: UTF8.self)) }
         let words = message.map(Self.sentence(quoting:)) ?? ""
         if isLimited || NodeReply.isOverload(code: code, message: message ?? "") {
             self.init(.nodeUnavailable, "The node is overloaded or is rate limiting requests.\(words)")
+        } else if isBehind {
+            self.init(.nodeUnavailable, "The node is behind the chain.\(words)")
         } else {
             self.init(.nodeRefused, "The node refused the call.\(words)")
         }
