@@ -28,7 +28,9 @@ package struct NodeView: Sendable {
         case blockTime(Int64)
         /// The height of a block that was made after this time, in milliseconds.
         case heightAfter(Int64)
-        case hasHistory, accountsPerCall
+        /// The newest Solana slot in which the node has shown one of the signer's transactions.
+        case newestInclusion
+        case hasHistory, accountsPerCall, slotPace
     }
 
     /// Work that can come in bursts.

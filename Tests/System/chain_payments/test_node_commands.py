@@ -52,6 +52,18 @@ def test_doctor_accepts_healthy_nodes_and_names_the_setting_that_an_unfit_one_ne
         assert "--node-rate" in run(payer, f"doctor --node tron={tron.node.url} --node-rate {rate}", 2).stderr
 
 
+def test_doctor_takes_a_day_and_the_life_of_a_blockhash_from_solanas_blocks(payer):
+    node = payer.solana.node
+    node.chain.pass_time(18 * 3600, blocks=200)
+    assert examine(payer, payer.solana, code=0)["history"]["result"] == "warning"
+    node.chain.pass_time(7 * 3600, blocks=100)
+    node.chain.pass_time(40, blocks=200)
+    node.fall_behind(20)
+    checks = examine(payer, payer.solana)
+    assert "no transaction to look up" in checks["history"]["finding"]
+    assert "wait while it's older than 15 s" in checks["freshness"]["finding"]
+
+
 def test_send_waits_out_a_suspension_unless_it_outlasts_the_timeout(payer):
     tron = payer.start().tron
     tron.fund()

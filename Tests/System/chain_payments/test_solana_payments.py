@@ -9,9 +9,9 @@ import pytest
 from chain_payer import PYUSD, VAULT
 from evm import DOLLAR
 from payer import raising
-from solana_chain import TOKEN_2022, USDC, key, token_amount
+from solana_chain import TOKEN_2022, TOWER_FINALITY, USDC, key, token_amount
 from solana_node import DEVNET
-from solana_rpc import RPCError
+from solana_rpc import BEHIND, NOT_AVAILABLE, NOT_IN_ARCHIVE, NOT_INDEXED, RPCError
 from solders.account import Account
 from solders.transaction import Transaction
 
@@ -84,6 +84,7 @@ def test_what_the_simulation_fails_is_refused_before_signing(payer, solana):
 
 
 def test_a_transfer_that_fails_in_its_block_is_failed_only_once_that_is_final(payer, solana):
+    solana.node.chain.finality = TOWER_FINALITY
     solana.node.chain.give_tokens(solana.ann, 0)
     payer.order("invoice", "1 USDC")
     solana.node.chain.freeze(solana.ann)
@@ -142,7 +143,7 @@ def test_payments_in_a_short_hole_of_a_providers_history_wait_for_its_blocks_and
 
 
 def test_empty_blocks_prove_that_a_dropped_payment_of_a_lost_journal_was_not_mined(payer, solana):
-    solana.node.drops, solana.node.chain.votes_per_block = True, 0
+    solana.node.drops = True
     payer.order("invoice", "1 USDC")
     payer.lose_disk()
     solana.node.drops = False
@@ -150,6 +151,14 @@ def test_empty_blocks_prove_that_a_dropped_payment_of_a_lost_journal_was_not_min
     with payer.mining(solana.mine_quickly):
         assert payer.reaches("invoice", "mined", "stuck")["state"] == "mined"
     assert solana.dollars(solana.ann) == DOLLAR
+
+
+def test_many_skipped_slots_are_no_hole_although_superbank_lists_no_block_for_them(payer, solana):
+    solana.node.drops = solana.node.is_superbank = True
+    payer.order("invoice", "1 USDC")
+    solana.node.chain.pass_time(10)
+    solana.expire()
+    payer.has_signed(2)
 
 
 def test_a_node_that_refuses_blocks_leaves_one_payment_stuck_and_holds_up_no_other(payer, solana):
@@ -175,6 +184,40 @@ def test_a_recovery_does_not_take_a_gap_in_the_ledger_for_an_unpaid_id(payer, so
     assert payer.order("invoice", "1 USDC")["state"] == "stuck"
     solana.node.gap = range(0)
     assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
+
+
+def test_a_backend_that_is_a_moment_behind_delays_no_payment(payer, solana):
+    def behind_twice(method, code):
+        left = [code, code]
+
+        def respond(parameters):
+            if left:
+                raise RPCError("Not yet", left.pop())
+            return node.honest(method, parameters)
+        node.faults[method] = respond
+
+    node = solana.node
+    for code in NOT_AVAILABLE, NOT_INDEXED, BEHIND, NOT_IN_ARCHIVE:
+        behind_twice("getBlockTime", code)
+        assert payer.order(f"after {code}", "1 SOL")["state"] == "sent"
+
+
+def test_no_backend_that_lacks_the_last_payment_judges_the_next(payer, solana):
+    def lagging_once(parameters):
+        del node.faults["simulateTransaction"]
+        node.lag = lambda: 1
+        try:
+            return node.honest("simulateTransaction", parameters)
+        finally:
+            node.catch_up()
+
+    node = solana.node
+    payer.order("first", "1 SOL")
+    solana.mine()
+    payer.is_final("first")
+    node.faults["simulateTransaction"] = lagging_once
+    # Ann's account exists only since the first payment, and a new one can't have so little.
+    assert payer.order("second", "0.00001 SOL").get("state") == "sent" and not node.faults
 
 
 def test_a_node_on_another_cluster_stops_the_start_or_gets_no_payment(payer, solana):

@@ -56,6 +56,7 @@ extension SolanaNode {
             do {
                 switch CommandLine.arguments.dropFirst(4).first {
                 case "solana": try await Simulation<SimulatedSolana>(seed: seed).run()
+                case "tower": try await Simulation<SimulatedCluster<TowerBFT>>(seed: seed).run()
                 case "tron": try await Simulation<SimulatedTron>(seed: seed).run()
                 case "decisions":
                     try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
@@ -211,7 +212,8 @@ def with_faults(texts):
     return texts
 
 
-@pytest.mark.parametrize(("chain", "payments"), [("evm", 1_000_000), ("solana", 40_000), ("tron", 40_000)])
+@pytest.mark.parametrize(("chain", "payments"), [
+    ("evm", 1_000_000), ("solana", 30_000), ("tower", 10_000), ("tron", 40_000)])
 def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, chain, payments):
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         firsts = range(0, payments // PAYMENTS_PER_SEED, 50)

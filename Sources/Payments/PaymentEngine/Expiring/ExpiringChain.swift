@@ -19,8 +19,6 @@ package protocol ExpiringChain: ChainTypes {
     /// A transaction with less time left isn't worth its approvals and its share of the budget.
     static var shortestLifetime: Int64 { get }
 
-    /// By the clock. A node whose blocks are older is catching up, and a transaction from them would soon expire.
-    static var oldestView: Duration { get }
     /// The longest pause between two surveys while mined transactions become final.
     static var finalityPause: Duration { get }
 
@@ -54,8 +52,11 @@ extension ExpiringChain {
         }
     }
 
-    /// The clock only delays a payment here.
-    static func requireFresh(_ blockTime: Moment?, at now: Moment) throws(SignerError) {
+    /// A node whose blocks are older is catching up, and a transaction from them would soon expire. The clock only
+    /// delays a payment here.
+    static func requireFresh(
+        _ blockTime: Moment?, youngerThan oldestView: Duration, at now: Moment
+    ) throws(SignerError) {
         if let blockTime, !now.hasReached(blockTime.adding(oldestView)) { return }
         throw SignerError(
             .nodeUnavailable,

@@ -33,6 +33,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     private static var pausesAfterFailedProof: ClosedRange<Duration> { Duration.seconds(5)...Duration.seconds(900) }
     /// A payment isn't `stuck` just because a node has failed for a moment.
     private static var mostInterruptions: Int { 2 }
+    /// Covers the lag of a node that the signer still pays through, and the time for which quotes share a balance.
+    private static var oldestBalance: Duration { .seconds(60) }
 
     let chain: Chain
     package private(set) var stored: ExpiryLedger
@@ -49,6 +51,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     private var failedProofs: [Slot: (since: Moment, due: Moment)] = [:]
     /// How often in a row a call of each proof has failed.
     private var interruptions: [Slot: Int] = [:]
+    /// On Solana, a transaction is final so soon that the next quote's balances can be from before its block.
+    private var recentlyFinal: [(transaction: Transaction, block: Int64, seen: Moment)] = []
 
     package init(_ chain: Chain, stored: ExpiryLedger, at now: Moment) {
         self.chain = chain
@@ -130,7 +134,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     private func transactions(after block: Int64, in book: Book<Self>) -> [Transaction] {
         let slots = book.unmined + book.mined.lazy.filter { $0.value.block > block }.map(\.key)
-        return slots.compactMap(book.newestTransaction)
+        let settled = recentlyFinal.filter { $0.block > block }.map { $0.transaction }
+        return slots.compactMap(book.newestTransaction) + settled
     }
 
     /// Slots follow the clock, so a restored journal doesn't repeat those of the lost one.
@@ -194,11 +199,21 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         let hasUnexamined = !survey.examined.isEmpty && book.undecided.contains { lastLookups[$0] == nil }
         result.isPartial = result.isPartial || hasUnexamined || didAwaitExpiry != awaitsExpiry
         for finding in result.findings where !finding.status.isWatched { forget(finding.slot) }
+        rememberFinal(among: result.findings, in: book, at: now)
         result.hasUnfinishedProof = book.unmined.union(book.undecided).contains(where: isProofUnderWay)
         let isComplete = !result.isPartial && result.failure == nil && result.findings.isEmpty
         lastHead = isComplete ? survey.head : nil
         if survey.failure == nil, let head = survey.head { previousHead = head }
         return result
+    }
+
+    private mutating func rememberFinal(among findings: [Finding], in book: Book<Self>, at now: Moment) {
+        recentlyFinal.removeAll { now.hasReached($0.seen.adding(Self.oldestBalance)) }
+        for finding in findings {
+            guard case .final(let receipt) = finding.status, let transaction = book.newestTransaction(in: finding.slot)
+            else { continue }
+            recentlyFinal.append((transaction: transaction, block: receipt.block, seen: now))
+        }
     }
 
     private func isProofUnderWay(in slot: Slot) -> Bool {

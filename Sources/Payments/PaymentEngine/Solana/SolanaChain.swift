@@ -33,10 +33,9 @@ package struct SolanaChain: ExpiringChain {
     package static let blockhashLifetime: Int64 = 150
     /// With room for a longer life of blockhashes.
     package static let longestLifetime: Int64 = 2 * blockhashLifetime
-    /// The newest block is about 32 beyond the finalized one, so half a minute is left.
+    /// About 20 seconds of 200 ms slots.
     package static let shortestLifetime: Int64 = 105
-    /// A finalized block is usually 13 seconds old, and its hash lasts a minute.
-    package static let oldestView = Duration.seconds(30)
+    /// Only a cluster that still runs TowerBFT has confirmed blocks that aren't final.
     package static let finalityPause = Duration.seconds(6)
 
     private static let signatureFee: UInt64 = 5000

@@ -21,7 +21,7 @@ package protocol SolanaCalls: ViewedNode {
     ///
     /// - Returns: nil if the node keeps no history.
     func history(of key: [UInt8], reaching slot: Int64) async throws(SignerError) -> [SolanaInclusion]?
-    /// The slots of the finalized blocks that the node has, from this one on.
+    /// The slots of the finalized blocks that the node has, from this one on. It fails unless the node has reached it.
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
     /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
     func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
@@ -64,7 +64,7 @@ package struct SolanaBlock: Sendable {
 /// A transaction in a block.
 package struct SolanaInclusion: Sendable {
     let id: TransactionID
-    let slot: Int64
+    package let slot: Int64
     let succeeded: Bool
     let isFinal: Bool
 
@@ -123,13 +123,24 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
         // Last, so that it is as fresh as it can be.
         let blockhash = try await view.read(.anchor, youngerThan: ages.chain) { () throws(SignerError) in
             let blockhash = try await calls.finalizedBlockhash()
-            try SolanaChain.requireFresh(await calls.time(ofSlot: blockhash.slot), at: view.now)
+            try await requireFresh(slot: blockhash.slot)
             return blockhash
         }
         return SolanaChain.Terms(
             blockhash: blockhash, block: funds.slot, lamports: funds.lamports, tokens: funds.tokens,
             isDestinationMissing: !hasDestination, price: prices.isEmpty ? 0 : prices[prices.count / 2],
             failure: failure)
+    }
+
+    /// The cluster's pace is measured only for an age at which it matters.
+    private func requireFresh(slot: Int64) async throws(SignerError) {
+        let time = try await calls.time(ofSlot: slot)
+        let now = calls.shared.now
+        var oldest = SolanaPace.oldestViews.lowerBound
+        if let time, SolanaPace.oldestViews.contains(now.time(since: time)) {
+            oldest = try await calls.oldestView(ofSlot: slot, at: time)
+        }
+        try SolanaChain.requireFresh(time, youngerThan: oldest, at: now)
     }
 
     private func funds(

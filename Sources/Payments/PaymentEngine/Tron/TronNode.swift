@@ -75,7 +75,8 @@ package struct TronNode<Calls: TronCalls>: ExpiringNode {
         try await calls.shared.read(.anchor, youngerThan: age) { () throws(SignerError) in
             let anchor = try await TronAnchor(
                 solid: calls.newestBlock(solid: true), head: calls.newestBlock(solid: false))
-            try TronChain.requireFresh(Moment(milliseconds: anchor.head.time), at: calls.shared.now)
+            try TronChain.requireFresh(
+                Moment(milliseconds: anchor.head.time), youngerThan: TronChain.oldestView, at: calls.shared.now)
             calls.shared.record(anchor.head.number - anchor.solid.number, as: .finalityLag)
             return anchor
         }

@@ -11,32 +11,42 @@ import SignerAPI
 import TextFormats
 
 extension NodeProbe {
-    /// At 400 ms each.
-    private static let slotsInDay: Int64 = 216_000
+    private typealias SolanaTip = (slot: Int64, time: Moment)
+
+    /// Enough to measure the length of a slot within a thousandth, although a block's time has whole seconds.
+    private static let pacedSlots: Int64 = 10_000
 
     func solanaFacts(on chain: ChainName) async -> NodeReport.Facts {
-        let age = await reading { try self.age(of: await node.time(ofSlot: node.finalizedPosition().slot)) }
+        let tip = await reading { () -> SolanaTip in
+            let slot = try await node.finalizedPosition().slot
+            return (slot, try required(await node.time(ofSlot: slot)))
+        }
+        let age = await reading { try self.age(of: tip.get().time) }
+        let oldestView = await reading { try await node.oldestView(ofSlot: tip.get().slot, at: tip.get().time) }
         let finality = await reading { () -> NodeReport.Finality in
             let final = try await node.finalizedPosition().height
             let lag = max(0, try await node.position(at: "confirmed").height - final)
             return lag < SolanaChain.blockhashLifetime ? .follows(byBlocks: lag) : .stalled(byBlocks: lag)
         }
-        let history = await reading { try await solanaHistory() }
+        let history = await reading { try await solanaHistory(upTo: tip.get()) }
         await readSolanaState()
         return NodeReport.Facts(
-            chain: chain, age: age, oldestView: SolanaChain.oldestView, finality: finality, history: history,
-            reads: reads)
+            chain: chain, age: age, oldestView: (try? oldestView.get()) ?? SolanaPace.oldestViews.lowerBound,
+            finality: finality, history: history, reads: reads)
     }
 
     /// A URL can serve old blocks without the statuses of their transactions, which a recovery needs.
-    private func solanaHistory() async throws -> NodeReport.History {
-        let (first, final) = try await (node.firstAvailableSlot(), node.finalizedPosition().slot)
-        let dayAgo = max(1, final - Self.slotsInDay)
+    private func solanaHistory(upTo tip: SolanaTip) async throws -> NodeReport.History {
+        let (first, final) = (try await node.firstAvailableSlot(), tip.slot)
+        let pace = try await node.pace(over: Self.pacedSlots, before: final, at: tip.time)
+        // Without a pace, only a history from the cluster's start is long enough.
+        let dayAgo = max(1, final - (pace?.slotsInDay ?? final))
         let isShort = first > dayAgo
         // The very first blocks can be pruned at any moment.
         let start = isShort ? first + (final - first) / 10 : dayAgo
+        guard start <= final else { return isShort ? .short : .noSample }
         let slots = try await node.slots(from: start, count: Self.sampledBlocks)
-        guard !slots.isEmpty || start > final else { return .missing }
+        guard !slots.isEmpty else { return .missing }
         for slot in slots {
             guard let block = try await node.block(inSlot: slot) else { return .missing }
             guard let signature = block.signatures.min() else { continue }

@@ -21,6 +21,8 @@ extension Node: SolanaCalls {
         "BlockhashNotFound", "AccountInUse", "ClusterMaintenance", "ProgramCacheHitMaxLimit",
     ]
     private static let historyPage = 1000
+    /// Half an hour. A halted cluster skips no slots.
+    private static let mostSkippedSlots: Int64 = 10_000
     /// Enough for all of a Token-2022 mint's extensions of fixed length, which come before its metadata.
     private static let accountBytes = 2048
     /// Agave's codes for a block that is pruned, missing, skipped or not indexed yet, or for a node without history.
@@ -79,10 +81,19 @@ extension Node: SolanaCalls {
             "commitment": "confirmed", "encoding": "base64",
             "dataSlice": ["offset": 0, "length": .number(Self.accountBytes)],
         ]
-        return try await read("getMultipleAccounts", [.array(keys.map(JSONValue.base58)), options]) { result in
+        let parameters: [JSONValue] = [.array(keys.map(JSONValue.base58)), afterOwnTransactions(options)]
+        return try await read("getMultipleAccounts", parameters) { result in
             let (slot, value) = try result.inContext()
             return (slot, try value.elements(count: keys.count).map(Self.account))
         }
+    }
+
+    private var newestInclusion: Int64? { shared.known(.newestInclusion, youngerThan: .seconds(30)) }
+
+    /// A backend without the last payment would show a swept deposit as full, or a top-up as missing.
+    private func afterOwnTransactions(_ options: JSONValue) -> JSONValue {
+        guard let slot = newestInclusion else { return options }
+        return options.adding("minContextSlot", .number(slot))
     }
 
     static func account(_ node: JSONNode) throws -> SolanaAccountState? {
@@ -113,7 +124,8 @@ extension Node: SolanaCalls {
         let options: JSONValue = [
             "commitment": "confirmed", "encoding": "base64", "sigVerify": false, "replaceRecentBlockhash": true,
         ]
-        let failure = try await read("simulateTransaction", [.string(unsigned), options], Self.simulationFailure)
+        let parameters: [JSONValue] = [.string(unsigned), afterOwnTransactions(options)]
+        let failure = try await read("simulateTransaction", parameters, Self.simulationFailure)
         guard !Self.passingFailures.contains(where: { failure == "\"\($0)\"" }) else {
             throw unavailable("couldn't simulate the transaction just now")
         }
@@ -143,7 +155,11 @@ extension Node: SolanaCalls {
         let options: JSONValue = ["searchTransactionHistory": .bool(searchesHistory)]
         return try await read("getSignatureStatuses", [.array(ids.map(JSONValue.base58)), options]) { result in
             let (slot, value) = try result.inContext()
-            return (slot, try zip(ids, value.elements(count: ids.count)).map { try Self.inclusion($1, of: $0) })
+            let found = try zip(ids, value.elements(count: ids.count)).map { try Self.inclusion($1, of: $0) }
+            if let newest = found.compactMap({ $0?.slot }).max(), newest > newestInclusion ?? 0 {
+                shared.record(newest, as: .newestInclusion)
+            }
+            return (slot, found)
         }
     }
 
@@ -171,9 +187,17 @@ extension Node: SolanaCalls {
             id: id, slot: fields.count("slot"), succeeded: node.hasNoError(), isFinal: status == "finalized")
     }
 
+    /// Agave's limit counts blocks, but superbank's counts slots, all of which can have been skipped.
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64] {
-        try await read("getBlocksWithLimit", [.number(first), .number(count), ["commitment": "finalized"]]) { result in
-            try result.elements(atMost: Int(count)).map { try $0.count() }
+        let near = try await slots(from: first, limit: count)
+        guard near.isEmpty else { return near }
+        return Array(try await slots(from: first, limit: Self.mostSkippedSlots).prefix(Int(count)))
+    }
+
+    private func slots(from first: Int64, limit: Int64) async throws(SignerError) -> [Int64] {
+        let options: JSONValue = ["commitment": "finalized", "minContextSlot": .number(first)]
+        return try await read("getBlocksWithLimit", [.number(first), .number(limit), options]) { result in
+            try result.elements(atMost: Int(limit)).map { try $0.count() }
         }
     }
 

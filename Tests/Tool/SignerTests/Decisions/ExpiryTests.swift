@@ -89,6 +89,26 @@ struct ExpiryTests {
         #expect(signer.paid == [1] && signer.gateway.signed.count == 1)
     }
 
+    @Test("on Solana, the pace of the cluster's blocks decides how far a node may be behind")
+    func freshness() async throws {
+        #expect(try await ExpiringSigner<SimulatedSolana>().order(throughNodeBehindBy: 10) == .sent)
+        #expect(try await ExpiringSigner<SimulatedSolana>().order(throughNodeBehindBy: 20) == .waiting)
+        // Its finalized block is then 23 seconds old.
+        #expect(try await ExpiringSigner<SimulatedCluster<TowerBFT>>().order(throughNodeBehindBy: 10) == .sent)
+    }
+
+    @Test("on Solana, a final payment counts against a balance from before its block")
+    func staleBalance() async throws {
+        let signer = try await ExpiringSigner<SimulatedSolana>()
+        signer.node.faults.staleFunds = (slot: 0, lamports: 2_500_000)
+        try await signer.order("first", of: 1_000_000)
+        try await signer.wait { try signer.payment("first").isFinal }
+        let second = try await signer.order("second", of: 1_000_000)
+        #expect(second.reason == "insufficient_funds" && signer.gateway.signed.count == 1)
+        signer.node.faults.staleFunds = nil
+        try await signer.wait(until: "second", is: .mined)
+    }
+
     @Test("on Solana, a balancer whose backends have different histories doesn't make it pay twice")
     func balancer() async throws {
         let signer = try await ExpiringSigner<SimulatedSolana>()
@@ -136,6 +156,12 @@ final class ExpiringSigner<World: SimulatedWorld>: ScriptedSigner<World> {
     /// Whether finalized blocks prove that it can't be mined any more.
     func hasExpired(_ transaction: ChainTransaction) -> Bool {
         !transaction.canFollow(chain.blocks[Int(chain.finalized)])
+    }
+
+    func order(throughNodeBehindBy seconds: Int) async throws -> StateName {
+        try await wait(seconds: 60)
+        try await restart(after: .seconds(seconds))
+        return try await order("invoice", of: 3).state
     }
 
     func payTwoEqual() async throws {

@@ -35,6 +35,8 @@ final class SimulatedNode {
         var hasHistories = true
         /// The heights that a Solana provider has lost, with their statuses and histories.
         var hole: Range<Int64> = 0..<0
+        /// What a Solana node still says about the payer's account.
+        var staleFunds: (slot: Int64, lamports: UInt64)?
         /// An EVM node refuses every transaction with this message.
         var refusal: String?
     }

@@ -10,16 +10,37 @@ import TextFormats
 @testable import PaymentEngine
 @testable import SignerAPI
 
-/// Solana, with real signatures. Every second slot is skipped.
-enum SimulatedSolana: SimulatedWorld {
+/// How a Solana cluster makes and finalizes its blocks.
+protocol SolanaConsensus {
+    static var pace: BlockPace { get }
+}
+
+/// As in Agave 4.5.2.
+enum Alpenglow: SolanaConsensus {
+    static let pace = BlockPace(milliseconds: 200, finality: 0)
+}
+
+/// As in an older local validator. Only here can a confirmed block be lost.
+enum TowerBFT: SolanaConsensus {
+    static let pace = BlockPace(milliseconds: 400, finality: 32)
+}
+
+typealias SimulatedSolana = SimulatedCluster<Alpenglow>
+
+private enum SimulatedSolanaPayer {
+    static let secret = [UInt8](repeating: 0xA1, count: 32)
+    static let chain = SolanaChain(address: (try? Ed25519.publicKey(of: secret.span)) ?? [], salt: [])
+}
+
+/// Solana, with real signatures. Every eighth slot is skipped.
+enum SimulatedCluster<Consensus: SolanaConsensus>: SimulatedWorld {
     typealias Family = ExpiringFamily<SolanaChain>
 
-    static let name = "solana"
-    static let newLedger = ExpiryLedger()
-    static let pace: BlockPace? = BlockPace(milliseconds: 400, finality: 32)
+    static var name: String { "solana" }
+    static var newLedger: ExpiryLedger { ExpiryLedger() }
+    static var pace: BlockPace? { Consensus.pace }
 
-    private static let secret = key(0xA1)
-    private static let chain = SolanaChain(address: (try? Ed25519.publicKey(of: secret.span)) ?? [], salt: [])
+    private static var chain: SolanaChain { SimulatedSolanaPayer.chain }
 
     private static func key(_ byte: UInt8) -> [UInt8] { [UInt8](repeating: byte, count: 32) }
 
@@ -33,7 +54,7 @@ enum SimulatedSolana: SimulatedWorld {
     }
 
     static func sign(_ transaction: SolanaTransaction) -> ChainTransaction {
-        let message = transaction.message
+        let (message, secret) = (transaction.message, SimulatedSolanaPayer.secret)
         let keys = (0..<Int(message[3])).map { Array(message[(4 + 32 * $0)...].prefix(32)) }
         return ChainTransaction(
             id: (try? Ed25519.sign(message, secret: secret.span)) ?? [], amount: transaction.transfer.amount,
@@ -64,21 +85,34 @@ extension SimulatedNode: SolanaCalls {
         }
     }
 
+    private static func slot(at height: Int64) -> Int64 { height + height / 7 }
+
+    /// For a skipped slot, that of the next block.
+    private static func height(of slot: Int64) -> Int64 { slot - slot / 8 }
+
+    private func require(_ view: View, reaches slot: Int64) throws(SignerError) {
+        guard Self.slot(at: lastFinalBlock(in: view).number) < slot else { return }
+        throw Self.error("Minimum context slot is not reached")
+    }
+
     func finalizedBlockhash() throws(SignerError) -> SolanaBlockhash {
         let block = lastFinalBlock(in: try view())
         return SolanaBlockhash(
-            hash: Amount(bytes: block.hash).word, slot: 2 * block.number, lastValidHeight: block.number + 150)
+            hash: Amount(bytes: block.hash).word, slot: Self.slot(at: block.number),
+            lastValidHeight: block.number + 150)
     }
 
     func finalizedPosition() throws(SignerError) -> (slot: Int64, height: Int64) {
         let number = lastFinalBlock(in: try view()).number
-        return (2 * number, number)
+        return (Self.slot(at: number), number)
     }
 
     func accounts(_ keys: [[UInt8]]) throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?]) {
-        let rich = SolanaAccountState(
-            lamports: .max, owner: [], isExecutable: false, data: [UInt8](repeating: 0xFF, count: 72))
-        return (2 * Int64(try view().blocks.count - 1), keys.map { _ in rich })
+        let head = Self.slot(at: Int64(try view().blocks.count - 1))
+        let funds = faults.staleFunds ?? (slot: head, lamports: UInt64.max)
+        let account = SolanaAccountState(
+            lamports: funds.lamports, owner: [], isExecutable: false, data: [UInt8](repeating: 0xFF, count: 72))
+        return (funds.slot, keys.map { _ in account })
     }
 
     func recentPrices(for keys: [[UInt8]]) throws(SignerError) -> [UInt64] {
@@ -93,7 +127,8 @@ extension SimulatedNode: SolanaCalls {
 
     func statuses(of ids: [TransactionID]) throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
         let view = try view()
-        return (2 * Int64(view.blocks.count - 1), ids.map { faults.hasReceipts ? inclusion(of: $0, in: view) : nil })
+        let head = Self.slot(at: Int64(view.blocks.count - 1))
+        return (head, ids.map { faults.hasReceipts ? inclusion(of: $0, in: view) : nil })
     }
 
     /// Every third block is without a stranger's transaction, whose ID is its height. So many blocks are empty.
@@ -109,44 +144,44 @@ extension SimulatedNode: SolanaCalls {
             ? view.blocks.dropFirst(Int(Amount(bytes: Array(id[1...])).low)).first : block(of: id, in: view)
         guard let block = found, hasStored(block.number) else { return nil }
         return SolanaInclusion(
-            id: id, slot: 2 * block.number, succeeded: chain.signed[id]?.result == .paid,
+            id: id, slot: Self.slot(at: block.number), succeeded: chain.signed[id]?.result == .paid,
             isFinal: block.number <= lastFinalBlock(in: view).number)
     }
 
     func history(of key: [UInt8], reaching slot: Int64) throws(SignerError) -> [SolanaInclusion]? {
         let view = try view()
-        guard 2 * lastFinalBlock(in: view).number >= slot else {
-            throw Self.error("Minimum context slot is not reached")
-        }
+        try require(view, reaches: slot)
         guard faults.hasHistories else { return [] }
         return chain.signedByKey[key, default: []].compactMap { inclusion(of: $0, in: view) }.filter(\.isFinal)
     }
 
     func slots(from first: Int64, count: Int64) throws(SignerError) -> [Int64] {
-        let (start, end) = (max((first + 1) / 2, firstKeptBlock), lastFinalBlock(in: try view()).number)
+        let view = try view()
+        try require(view, reaches: first)
+        let (start, end) = (max(Self.height(of: first), firstKeptBlock), lastFinalBlock(in: view).number)
         let stored = stride(from: start, through: end, by: 1).lazy.filter { [faults] in !faults.hole.contains($0) }
-        return stored.prefix(Int(count)).map { 2 * $0 }
+        return stored.prefix(Int(count)).map { Self.slot(at: $0) }
     }
 
     func block(inSlot slot: Int64) throws(SignerError) -> SolanaBlock? {
-        let height = slot / 2
+        let height = Self.height(of: slot)
         guard try height <= lastFinalBlock(in: view()).number, hasStored(height) else { return nil }
         let signatures = (chain.blocks[Int(height)].transactions.map(\.id) + Self.strangers(at: height)).map {
             Base58.usual.encode($0)
         }
         return SolanaBlock(
-            slot: slot, parent: slot - 2, height: height, signatures: Set(signatures),
+            slot: slot, parent: Self.slot(at: height - 1), height: height, signatures: Set(signatures),
             time: Moment(milliseconds: chain.blocks[Int(height)].time))
     }
 
     func time(ofSlot slot: Int64) throws(SignerError) -> Moment? {
-        let blocks = try view().blocks
-        return slot / 2 < blocks.count ? Moment(milliseconds: blocks[Int(slot / 2)].time) : nil
+        let (blocks, height) = (try view().blocks, Int(Self.height(of: slot)))
+        return height < blocks.count ? Moment(milliseconds: blocks[height].time) : nil
     }
 
     func firstAvailableSlot() throws(SignerError) -> Int64 {
         _ = try view()
-        return 2 * firstKeptBlock
+        return Self.slot(at: firstKeptBlock)
     }
 
     private var firstKeptBlock: Int64 { max(0, chain.head.number - faults.keptBlocks) }

@@ -51,8 +51,8 @@ extension Simulation {
         try beginChain()
         try startSigner()
         crashes = 1
-        // The grant can then be lost between a dry run and its signature.
-        latency = 300
+        // The grant can then be lost between a dry run and its signature. On Solana, a quote has five calls.
+        latency = World.name == SimulatedSolana.name ? 350 : 300
         for tick in 0..<240 {
             if dice.chance(people.isFeeHigh ? 8 : 5) { people.isFeeHigh.toggle() }
             if dice.chance(25) { people.lacksGrant.toggle() }

@@ -152,7 +152,7 @@ extension Simulation {
         while !isHalted, chain.head.time + pace.milliseconds <= now.milliseconds {
             let slots = (now.milliseconds - chain.head.time) / pace.milliseconds
             // All slots of a halt are missed, and now and then a few others.
-            let passed = slots > 2 * pace.finality || dice.chance(2) ? slots : 1
+            let passed = slots > max(2 * pace.finality, 32) || dice.chance(2) ? slots : 1
             let (number, time) = (chain.head.number + 1, chain.head.time + passed * pace.milliseconds)
             // The gateway sends most of what it has kept at the very last moment.
             let direct = gateway.kept.filter {

@@ -23,6 +23,11 @@ struct PaymentSimulationTests {
         try await run(SimulatedSolana.self, seeds: Array(0..<10), reaching: ["last moment", "third expiry"])
     }
 
+    @Test("the same holds on a Solana cluster with TowerBFT, which can lose a confirmed block")
+    func tower() async throws {
+        for seed: UInt64 in 0..<2 { try await Simulation<SimulatedCluster<TowerBFT>>(seed: seed).run() }
+    }
+
     @Test("the same holds on Tron, also behind a node without receipts")
     func tron() async throws {
         try await run(SimulatedTron.self, seeds: Array(0..<10), reaching: ["last moment"])
@@ -123,7 +128,8 @@ struct PaymentSimulationTests {
             print("\(World.name): \(one) ms for one payment, and \(all) ms for 1,000")
             return Double(all) / Double(one)
         }
-        #expect(try await ratio(on: SimulatedSolana.self) <= 50)
+        // Under Alpenglow, there is no wait for finality that a list could share.
+        #expect(try await ratio(on: SimulatedCluster<TowerBFT>.self) <= 50)
         #expect(try await ratio(on: SimulatedTron.self) <= 50)
     }
 

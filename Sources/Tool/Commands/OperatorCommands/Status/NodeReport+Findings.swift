@@ -62,7 +62,7 @@ extension NodeReport.Facts {
             .warning(
                 "It has less than a day of blocks, so it can't recover or reconcile older payments.",
                 cure: isSolana
-                    ? "Raise the node's --limit-ledger-size, or use a provider with full history."
+                    ? "Raise the node's --limit-blockstore-size, or use a provider with full history."
                     : "Use a full node instead of a lite one for those tasks.")
         case .noArchive:
             .warning(
