@@ -58,6 +58,7 @@ def test_an_address_that_cannot_be_read_keeps_its_place_and_stops_no_other(on_ev
 
     node = on_evm.ledger.node
     fund(on_evm)
+    on_evm.ledger.submit(on_evm.sign(8, payment_id="INV-1"))
     on_evm.reconcile(HOURLY)
     before = block()
     on_evm.ledger.submit(on_evm.sign(9))
@@ -68,6 +69,52 @@ def test_an_address_that_cannot_be_read_keeps_its_place_and_stops_no_other(on_ev
     node.faults.clear()
     node.pass_blocks(140)
     on_evm.reconcile(HOURLY)
+
+
+def test_a_receipt_that_fails_holds_back_only_its_payer_and_its_payment_then_counts_once(on_evm):
+    def receipt(parameters):
+        if parameters == [paid]:
+            raise Refusal("internal error")
+        return node.honest("eth_getTransactionReceipt", parameters)
+
+    ledger, node = on_evm.ledger, on_evm.ledger.node
+    fund(on_evm)
+    on_evm.reconcile(HOURLY)
+    fund(on_evm)
+    paid = ledger.submit(on_evm.sign(9, payment_id="INV-1"))
+    node.faults["eth_getTransactionReceipt"] = receipt
+    finding, = found(on_evm.reconcile(HOURLY, 3), "not_checked")
+    assert "The next run continues" in finding
+    node.faults.clear()
+    on_evm.reconcile(HOURLY)
+
+
+def test_pruned_blocks_with_an_honest_payment_are_given_up_once_and_a_later_theft_is_named(on_evm):
+    ledger = on_evm.ledger
+    fund(on_evm)
+    on_evm.reconcile(HOURLY)
+    ledger.submit(on_evm.sign(9))
+    ledger.finalize()
+    ledger.node.pass_blocks(140)
+    ledger.prune()
+    finding, = found(on_evm.reconcile(HOURLY, 3), "not_checked")
+    assert "no longer has all history" in finding
+    on_evm.reconcile(HOURLY)
+    stolen = steal(on_evm)
+    assert found(on_evm.reconcile(HOURLY, 1)) == [stolen]
+
+
+def test_events_that_a_provider_repeats_or_withdraws_are_no_theft(on_evm):
+    def logs(parameters):
+        honest = node.honest("eth_getLogs", parameters)
+        return 2 * honest + [each | {"transactionHash": "0x" + "77" * 32, "removed": True} for each in honest]
+
+    node = on_evm.ledger.node
+    fund(on_evm)
+    on_evm.ledger.submit(on_evm.sign(9))
+    node.faults["eth_getLogs"] = logs
+    line, = (each for each in on_evm.reconcile()["chains"][0]["balances"] if each["asset"] == "USD")
+    assert [line[name] for name in ("received", "paid", "difference")] == ["500", "9", "0"]
 
 
 def test_a_teams_workflow_gets_a_card(on_evm, stack):

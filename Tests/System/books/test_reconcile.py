@@ -109,15 +109,13 @@ def test_a_payment_with_an_exported_key_is_reported_with_its_transaction_until_i
     assert business.reconcile(hourly)["result"] == "clean"
 
 
-def test_a_theft_of_coins_shows_in_its_transaction_and_on_tron_in_the_balance(business):
+def test_a_theft_of_coins_is_named_beside_a_larger_deposit(business):
     ledger = business.ledger
     fund(business)
     business.reconcile("--state state.json")
     stolen = ledger.pay(business.export(), ledger.address_of(THIEF), ledger.unit // 4, is_token=False)
-    result = business.reconcile("--state state.json", 1)
-    finding, = found(result)
-    assert "TRX less than" in finding if ledger.coin == "TRX" else finding == stolen
-    assert ("TRX is checked only by its balance" in json.dumps(result["scope"])) == (ledger.coin == "TRX")
+    fund(business)
+    assert found(business.reconcile("--state state.json", 1)) == [stolen]
 
 
 def test_a_payment_that_is_cut_from_the_end_of_a_run_is_reported(business):
@@ -146,6 +144,9 @@ def test_a_node_that_prunes_is_down_or_is_on_another_chain_gives_not_checked(bus
         said = business.run(f"renclave audit reconcile --node {node}", 3).stdout
         assert "NOT CHECKED" in said and "UNEXPLAINED" not in said
     ledger.prune()
+    assert "no longer has all history" in " ".join(found(business.reconcile("--statement month", 3), "not_checked"))
+    assert [row["outcome"] for row in business.statement("month") if row["kind"] == "payment"] == ["not_checked"]
+    business.node = f"--node {ledger.name}=http://127.0.0.1:1"
     result = business.reconcile("--state state.json --statement month", 3)
     assert not result["chains"][0]["checked"]
     assert not json.loads((business.trial.home / "state.json").read_text())["chains"]
@@ -238,7 +239,7 @@ def test_a_stopped_node_a_start_in_the_future_and_silently_pruned_events_are_not
     for start in "--since 2099-01-01", f"--from-block {ledger.name}=250000000":
         assert "specified starting point is after" in found(on_evm.reconcile(start, 3), "not_checked")[0]
     ledger.prune()
-    assert "receipts of block 1" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    assert "no longer has all history" in found(on_evm.reconcile(code=3), "not_checked")[0]
     for block in ledger.node.chain.blocks:
         block.time -= 86400
     assert "whether the node has stopped" in on_evm.run(f"renclave audit reconcile {on_evm.node}", 3).stdout
