@@ -25,15 +25,20 @@ struct GeneratedMonth {
         func finalized() -> BlockMark { BlockMark(number: 1000, time: ModelChain.time(ofBlock: 1000)) }
 
         func history(of scope: ChainScope) -> ChainHistory {
-            func state(_ amount: Int) -> ChainState {
+            func state(_ amount: Int, at number: Int) -> ChainState {
                 ChainState(
-                    block: finalized(), balances: [Holding(address: "Own", asset: Flow.coin): Amount(UInt64(amount))])
+                    block: BlockMark(number: Int64(number), time: ModelChain.time(ofBlock: number)),
+                    balances: [Holding(address: "Own", asset: Flow.coin): Amount(UInt64(amount))])
             }
             let executions = scope.log.transactions.map {
                 Execution(id: $0.id ?? "", block: 1, time: $0.time, signer: $0.payer, flows: $0.flows)
             }
-            return ChainHistory(opening: state(Self.funds), closing: state(balance), executions: executions)
+            return ChainHistory(
+                opening: state(Self.funds, at: 0), closing: state(balance, at: 1000), executions: executions)
         }
+
+        /// Every logged transaction is mined.
+        func hasPaid(_ transaction: LoggedTransaction, in scope: ChainScope) -> Bool { true }
     }
 
     static let wallets = (10...14).map(ModelChain.address)

@@ -2,17 +2,16 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-@testable import Books
-@testable import ChainNaming
-@testable import NodeAccess
-import AuditLog
 import Contract
 import Foundation
 import Networks
-import Contract
 import Testing
 import TextFormats
 import VectorKit
+
+@testable import Books
+@testable import ChainNaming
+@testable import NodeAccess
 
 @Suite("hourly runs on a node that prunes and fails")
 struct HourlyRunTests {
@@ -20,18 +19,25 @@ struct HourlyRunTests {
     private actor Node {
         private let chain: ModelChain
         private var head = 0
-        private var random: SeededGenerator
+        private let seed: UInt64
         private var fails = true
 
         init(_ chain: ModelChain, seed: UInt64) {
             self.chain = chain
-            random = SeededGenerator(seed: seed)
+            self.seed = seed
         }
 
         func advance(to block: Int, failing: Bool) { (head, fails) = (block, failing) }
 
+        /// It depends on the call and the run, and not on the order in which concurrent calls arrive.
+        private func isBroken(_ method: String, _ parameters: [JSONValue]) -> Bool {
+            let call = Array("\(head) \(method)".utf8) + JSONValue.array(parameters).compact()
+            var random = SeededGenerator(seed: call.reduce(seed) { $0 &* 1_000_003 &+ UInt64($1) })
+            return Int.random(in: 0..<100, using: &random) == 0
+        }
+
         func answer(_ method: String, _ parameters: [JSONValue]) throws -> JSONNode? {
-            if fails, Int.random(in: 0..<100, using: &random) == 0 { throw ChainReader.Failure("The node is down.") }
+            if fails, isBroken(method, parameters) { throw ChainReader.Failure("The node is down.") }
             if parameters[0] == "finalized" { return try chain.answer(method, [.quantity(Int64(head)), false]) }
             if parameters.count > 1, case .string(let tag) = parameters[1],
                 let block = Int(tag.dropFirst(2), radix: 16),
@@ -75,7 +81,7 @@ struct HourlyRunTests {
     @Test("an honest month is never unexplained, and each run advances unless the node has failed")
     func honest() async throws {
         var (kinds, hasGivenUp) = (Set<Finding.Kind>(), false)
-        for seed: UInt64 in 0..<12 {
+        for seed in 0..<UInt64(RunLength.of(short: 12, long: 200)) {
             for run in try await runs(of: GeneratedMonth(seed: seed), seed: seed) {
                 let own = Set(run.findings.map(\.kind))
                 #expect(!own.contains(.unexplained), "seed \(seed): \(run.findings)")
@@ -92,7 +98,7 @@ struct HourlyRunTests {
         let path = Vectors.ownFolder.appending(path: "files/31/state.json").path()
         let key = try #require(Hex.decode("109ae1b071356d1f7a8179154a9f9f4b3ee992548ac23347cd4b8d5edfb59fa6"))
         let state = try #require(try Checkpoint(file: path, quorumKey: key).chains["1337"]?.state)
-        #expect(state.behind.map { state.nonces[$0] } == [1] && state.balances.count == 2)
+        #expect(state.behind.keys.map { state.nonces[$0.address] } == [1] && state.balances.count == 2)
     }
 
     @Test(

@@ -111,6 +111,7 @@ struct ModelChain: Sendable {
         let log: JSONValue = [
             "address": .string(Self.token), "topics": .array(topics), "data": .string(Self.word(mined.tokens)),
             "blockNumber": quantity(number), "transactionHash": .string(Self.word(number)),
+            "blockHash": .string(Self.word(number)), "logIndex": "0x0",
         ]
         return mined.tokens == 0 ? [] : [log]
     }
