@@ -203,8 +203,15 @@ class View:
             "transactionHash": name, "from": receipt.transaction.sender, "to": receipt.transaction.to,
             "status": hex(receipt.succeeded), "gasUsed": hex(receipt.gas_used), "contractAddress": None,
             "effectiveGasPrice": hex(receipt.price),
-            "logs": [{"address": f"0x{contract.hex()}", "topics": [f"0x{topic:064x}" for topic in topics],
-                      "data": f"0x{data.hex()}"} for contract, topics, data in receipt.logs]}
+            "logs": self._logs(receipt)}
+
+    def _logs(self, receipt: Receipt) -> list[dict]:
+        """`logIndex` counts through the whole block."""
+        first = sum(len(each.logs) for each in self.chain.blocks[receipt.block].receipts[:receipt.place])
+        return [self._place(receipt) | {
+            "address": f"0x{contract.hex()}", "topics": [f"0x{topic:064x}" for topic in topics],
+            "data": f"0x{data.hex()}", "transactionHash": receipt.transaction.hash, "logIndex": hex(index),
+            "removed": False} for index, (contract, topics, data) in enumerate(receipt.logs, first)]
 
     def receipts(self, tag: str) -> list[dict] | None:
         block = self.find(tag)
@@ -218,8 +225,7 @@ class View:
         if last - first >= self.node.most_log_blocks:
             raise Refusal(f"exceed maximum block range: {self.node.most_log_blocks}", -32602)
         receipts = [each for number in range(first, last + 1) for each in self.receipts(hex(number)) or []]
-        return [log | {name: each[name] for name in ("blockNumber", "blockHash", "transactionHash")}
-                for each in receipts for log in each["logs"] if is_wanted(log, query)]
+        return [log for each in receipts for log in each["logs"] if is_wanted(log, query)]
 
     def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
         """The output of a call, and all its gas."""
