@@ -237,7 +237,6 @@ def test_a_sweep_compares_its_file_with_the_addresses_in_it_and_warns_if_no_wall
     on_evm.ledger.deposit(address, dollars=50, coins=1)
     on_evm.trial.write("list.csv", f"customer,deposit_address\n42,{address}\n")
     assert 'Row 2: The seed data "42" has the address' in on_evm.run(sweep, 1).stderr
-    assert "Warning: Row 2" in on_evm.run(f"renclave balance --deposits list.csv {on_evm.node} {PAYOUTS}").stderr
     assert "Warning: No wallet" in on_evm.run(f"{sweep} --ignore deposit_address").stderr
     on_evm.trial.write("list.csv", f"customer,Adresse\n0042,{address.lower()}\n")
     assert states(on_evm.sweep("--file list.csv")) == {"0042": "swept"}

@@ -58,6 +58,9 @@ extension Reconciliation {
             scope.listed.isEmpty
                 ? "Deposit wallets that aren't in the log yet. List them with --deposits FILE."
                 : "Deposit wallets that are neither in the log nor among the \(listed) listed.")
+        if !scope.listed.isEmpty, !scope.isListConfirmed {
+            sentences.append("Whether the listed seed data is right. Add a deposit_address to each row of --deposits.")
+        }
         return sentences + ["All other chains and tokens, and a wallet's further addresses that aren't in the log."]
     }
 

@@ -3,7 +3,7 @@
 
 package import ChainNaming
 package import GatewayAccess
-import Intent
+package import Intent
 package import Networks
 import Protocol
 import Rules
@@ -31,6 +31,8 @@ package struct Scope: Sendable {
     package var timeZone = TimeZone.utc
     /// Whether any manifest is a trial's, whose log anyone with its root's key can forge.
     package var isTrial = false
+    /// Whether every row in the file of deposit wallets has the address of its seed data.
+    package var isListConfirmed = false
     /// The first address of each wallet, as the enclave has proven it.
     private(set) var proofs: [Network: [Wallet: AddressProof]] = [:]
     /// The derived wallets that a file lists.
@@ -52,6 +54,18 @@ package struct Scope: Sendable {
     /// Whether the wallet has an address on this network that isn't known yet.
     package func lacks(_ wallet: WalletSource, on network: Network) -> Bool {
         wallet.hasKeys(for: network) && proofs[network]?[Wallet(wallet)] == nil
+    }
+
+    /// The proven addresses of the listed wallets; nil if one is missing.
+    package func depositAddresses(on networks: Set<Network>) -> [(origin: WalletOrigin, address: String)]? {
+        var addresses: [(origin: WalletOrigin, address: String)] = []
+        for network in networks {
+            for origin in listed {
+                guard let proof = proofs[network]?[.derived(origin)] else { return nil }
+                addresses.append((origin, proof.address))
+            }
+        }
+        return addresses
     }
 
     /// The listed wallets.

@@ -11,6 +11,7 @@ import Members
 import NodeAccess
 import Operations
 import PaymentCommands
+import PaymentLists
 import Quorum
 import QuotedText
 import Session
@@ -74,13 +75,20 @@ struct AuditReconcileCommand: ToolCommand {
             log: log, scope: scope, manifests: manifests,
             attestation: try RunAttestation(under: manifests, log.accepted, in: session), evidence: files.evidence,
             session: session)
+        let deposits = try scope.wallets.addDeposits(to: &result, in: session)
         let reach = try await sources.add(to: &result)
+        var refusal: CommandFailure?
+        if let deposits { refusal = scope.wallets.compare(deposits, in: &result, nodes: nodes, on: session.output) }
         await result.run(withLogsUntil: reach)
         try show(result, on: session.output)
         let isTold = await tell(result, of: manifest, to: chat, on: session.output)
         try files.write(result, ofQuorum: manifest.manifest.namespace.name)
         if isTold, let next = result.checkpoint(acknowledging: acknowledge) { try scope.save(next) }
         result.discardFinishedSlices()
+        if let refusal {
+            session.output.failure(refusal)
+            return .failed
+        }
         return switch result.verdict {
         case .clean: .done
         case .notChecked: .incomplete

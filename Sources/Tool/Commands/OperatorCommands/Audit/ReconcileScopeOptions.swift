@@ -36,7 +36,9 @@ struct ReconcileScopeOptions: ParsableArguments {
     var fromBlock: [String] = []
 
     @Option(
-        help: ArgumentHelp("Resume from the progress saved in this file, and update it.", valueName: "file"),
+        help: ArgumentHelp(
+            "Resume from this file, and update it. With --month or --until, only read its saved balances.",
+            valueName: "file"),
         completion: .file())
     var state: String?
 
@@ -121,10 +123,9 @@ struct ReconcileScopeOptions: ParsableArguments {
         return terms
     }
 
-    func add(to result: inout Reconciliation, in session: CommandSession) throws {
+    func add(to result: inout Reconciliation) throws {
         result.scope.timeZone = try zone()
         result.scope.statedAddresses = try addresses().map { ($0.chain, $0.value.description) }
-        try wallets.addDeposits(to: &result, in: session)
     }
 
     func save(_ checkpoint: Checkpoint) throws {

@@ -31,7 +31,7 @@ struct ReconcileSources {
     let session: CommandSession
 
     func add(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
-        try scope.add(to: &result, in: session)
+        try scope.add(to: &result)
         result.scope.isTrial = manifests.own.contains { $0.level == .trial }
         let scopeFiles = try scope.wallets.scopeFiles(forLogs: log.files)
         for path in scope.rules {

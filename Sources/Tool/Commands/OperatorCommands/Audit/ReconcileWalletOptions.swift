@@ -5,6 +5,9 @@ import ArgumentParser
 import Books
 import CommandKit
 import GatewayAccess
+import Intent
+import Networks
+import NodeAccess
 import PaymentCommands
 import PaymentLists
 import QuotedText
@@ -39,21 +42,45 @@ struct ReconcileWalletOptions: ParsableArguments {
         try Set(scopePaths + logs.compactMap(ScopeFile.path(besideLog:))).sorted().map { try ScopeFile($0) }
     }
 
-    func addDeposits(to result: inout Reconciliation, in session: CommandSession) throws {
-        guard let deposits else { return }
-        let list = try DepositList(
-            file: table.contents(of: deposits, in: session), choices: table.choices(), terms: [depositType])
-        if list.deposits.isEmpty { session.output.remark("Warning: \(deposits.quoted) lists no deposits.") }
+    /// - Returns: the file, which must be compared once the enclave has given its addresses.
+    func addDeposits(to result: inout Reconciliation, in session: CommandSession) throws -> DepositList? {
+        guard let deposits else { return nil }
+        let list = try table.deposits(in: deposits, terms: [depositType], in: session)
         for deposit in list.deposits {
             result.scope.require(deposit: WalletSource(seedType: depositType, seedData: deposit.data))
         }
         // Misread seed data names an empty wallet, which would always be clean.
-        guard let odd = list.deposits.first(where: { $0.oddity != nil }) else { return }
+        guard let odd = list.deposits.first(where: { $0.oddity != nil }) else { return list }
         result.report(
             Finding(
                 .doubtful,
                 "\(odd.data.shown) in \(deposits.quoted) doesn't look like seed data, so the intended wallet may be "
                     + "missing. Correct it, or if it's right, list the wallets in base64 under the heading data_base64."
             ))
+        return list
+    }
+
+    /// A file with the wrong wallets fails the command. The other wallets are still checked, so that it hides no theft,
+    /// and the state stays where it is, so that the right ones miss no block.
+    ///
+    /// - Returns: why the file is refused.
+    func compare(
+        _ list: DepositList, in result: inout Reconciliation, nodes: [ChainReader], on output: CommandOutput
+    ) -> CommandFailure? {
+        // A missing address has a finding of its own, which also holds the state.
+        let networks = Set(nodes.map(\.network))
+        guard let deposits, list.hasAddresses, let derived = result.scope.depositAddresses(on: networks) else {
+            return nil
+        }
+        let ofType = derived.filter { $0.origin.type == depositType }.map {
+            (data: $0.origin.data, address: $0.address)
+        }
+        do {
+            result.scope.isListConfirmed = try list.compare(on: output, with: ofType) == .everyRow
+            return nil
+        } catch {
+            result.report(Finding(.interrupted, "\(deposits.quoted) may list the wrong wallets. \(error.sentence)"))
+            return error
+        }
     }
 }

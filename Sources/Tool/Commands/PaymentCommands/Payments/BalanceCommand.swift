@@ -106,7 +106,9 @@ struct BalanceCommand: ToolCommand {
                 }
             }
             let reported = BalanceList(balances)
-            if let list, list.hasAddresses { compare(list, with: reported.balances, on: session.output) }
+            if let list, list.hasAddresses {
+                _ = try list.compare(on: session.output, with: addresses(in: reported.balances, under: rules))
+            }
             return reported
         }
     }
@@ -124,12 +126,16 @@ struct BalanceCommand: ToolCommand {
         return try table.deposits(in: deposits, terms: terms, in: session)
     }
 
-    private func compare(_ list: DepositList, with balances: [ReportedBalance], on output: CommandOutput) {
-        let byData = Dictionary(grouping: balances, by: \.seedData)
-        do {
-            _ = try list.confirmation { Set(byData[$0, default: []].map(\.address)).sorted() }
-        } catch {
-            output.remark("Warning: \(error.sentence) \(error.hint ?? "")")
+    /// A deposit wallet that the rules name is listed under that name.
+    private func addresses(
+        in balances: [ReportedBalance], under rules: SigningRules
+    ) -> [(data: String, address: String)] {
+        balances.compactMap { balance -> (data: String, address: String)? in
+            if let data = balance.seedData { return (data, balance.address) }
+            guard let name = balance.wallet, let origin = rules.wallet(named: name)?.origin,
+                origin == WalletSource(seedType: type, seedData: origin.data).origin
+            else { return nil }
+            return (origin.data, balance.address)
         }
     }
 

@@ -169,9 +169,6 @@ struct SweepCommand: ToolCommand {
         if namesOthers { try await signer.nameWaitingPayments(on: session.output) { !steps.contains($0.id) } }
         let misreadings = exact ? [] : Deposit.failMisread(given, in: &results)
         try report(results, on: session.output)
-        if case .someRows(let row) = confirmation {
-            session.output.remark("Warning: Rows without an address, such as row \(row), couldn't be checked.")
-        }
         if let list, confirmation == .noRow, misreadings.isEmpty, list.isUnused(in: results) {
             session.output.remark(
                 "Warning: No wallet in the file holds \(symbol) or was swept before. If customers have paid, the seed "
@@ -198,8 +195,7 @@ struct SweepCommand: ToolCommand {
         var query = order
         query.onlyAddresses = true
         let results = try await signer.results(of: query, remarkingOn: session.output) { _ in }
-        let addresses = Dictionary(results.map { (Array($0.data.utf8), [$0.address]) }) { first, _ in first }
-        return try list.confirmation { addresses[Array($0.utf8)] ?? [] }
+        return try list.compare(on: session.output, with: results.map { ($0.data, $0.address) })
     }
 
     // MARK: The signer
@@ -295,17 +291,5 @@ struct SweepCommand: ToolCommand {
         // Reading a long file can take all the time, and a repeat would only read it again.
         let advice = file == nil ? "" : " A long file may need a higher --timeout."
         output.remark("Timed out. To keep waiting, run the same command again.\(advice)")
-    }
-}
-
-extension TableOptions {
-    /// Reads a file of deposit wallets.
-    ///
-    /// - Parameter terms: what other columns may repeat.
-    func deposits(in file: String, terms: [String], in session: CommandSession) throws(CommandFailure) -> DepositList {
-        let list = try DepositList(file: contents(of: file, in: session), choices: choices(), terms: terms)
-        if let heading = list.heading { session.output.remark("Reading seed data from the column \(heading.shown).") }
-        if list.deposits.isEmpty { session.output.remark("Warning: \(file.quoted) lists no deposits.") }
-        return list
     }
 }
