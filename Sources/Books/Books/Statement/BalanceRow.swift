@@ -84,6 +84,8 @@ extension LedgerLine {
         for part in [\Turnover.received, \.fromOwnWallets, \.paid, \.toOwnWallets, \.fees] {
             turnover[keyPath: part] = lines.reduce(.zero) { $0 + $1.turnover[keyPath: part] }
         }
-        self.init(lines[0].holding, opening: sum(\.opening), turnover, closing: sum(\.closing), derivesIncoming: false)
+        self.init(
+            lines[0].holding, opening: sum(\.opening), turnover, closing: sum(\.closing), derivesIncoming: false,
+            isComplete: lines.allSatisfy { $0.difference != .unknown })
     }
 }

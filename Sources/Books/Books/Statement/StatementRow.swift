@@ -70,7 +70,8 @@ extension ChainBooks {
         for (transaction, isMined) in zip(log.transactions, isMined) where !isMined && period.contains(transaction.time)
         {
             let displaced = transaction.nonce.flatMap { usedNonces[transaction.payer]?[$0] }
-            let outcome: StatementRow.Outcome = history == nil ? .notChecked : displaced ?? .notMined
+            let isRead = history?.gaps.lacksTransactions(of: transaction.payer) == false
+            let outcome: StatementRow.Outcome = displaced ?? (isRead ? .notMined : .notChecked)
             for flow in Self.orNothing(transaction.flows, from: transaction.payer) {
                 try take(
                     StatementRow(

@@ -185,10 +185,7 @@ extension ChainBooks {
             ]
         }
         guard !isOpening else { return ledger.map { cells("opening_balance", $0.holding, $0.opening) } }
-        let derived = ledger.filter {
-            history.derivesIncomingCoins && $0.holding.asset == Flow.coin && $0.turnover.received != .zero
-        }
-        return derived.map { cells("incoming_total", $0.holding, $0.turnover.received) }
+        return ledger.filter { $0.unlisted != .zero }.map { cells("incoming_total", $0.holding, $0.unlisted) }
             + ledger.map { cells("closing_balance", $0.holding, $0.closing) }
     }
 }
