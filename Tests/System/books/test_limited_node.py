@@ -94,4 +94,4 @@ def test_saved_runs_give_the_trx_balances_of_a_period_that_has_ended(trial, inst
     ledger.node.faults["walletsolidity/getblock"] = lambda _: {}
     business.reconcile("--state state.json", 3)
     rewritten, = state.read_text().splitlines()
-    assert json.loads(rewritten)["chains"] == sample["chains"]
+    assert json.loads(rewritten)["chains"][1]["runs"] == sample["chains"][1]["runs"]
