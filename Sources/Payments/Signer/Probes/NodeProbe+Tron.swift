@@ -12,6 +12,14 @@ import RuleAnalysis
 import SignerAPI
 import TextFormats
 
+/// What a few blocks show of a node's history.
+private enum TronSample {
+    case receipt(block: Int64)
+    case noReceipt
+    case noTransaction
+    case noBlock
+}
+
 extension NodeProbe {
     /// At three seconds each.
     private static let tronBlocksInDay: Int64 = 28_800
@@ -37,19 +45,32 @@ extension NodeProbe {
     private func tronHistory(upTo solid: Int64) async throws -> NodeReport.History {
         guard try await !node.isHistoryClosed() else { return .closed }
         guard solid > 0 else { return .noSample }
-        let dayAgo = max(1, solid - Self.tronBlocksInDay)
-        let isShort = try await node.solidBlock(dayAgo, withTransactions: false) == nil
-        let (span, count) = (dayAgo...solid, Int(Self.sampledBlocks))
-        let old = isShort ? [] : Array(span.prefix(count))
-        for number in old + Array(span.reversed().prefix(count)) {
-            guard let block = try await node.solidBlock(number, withTransactions: true) else { return .missing }
-            guard let id = block.transactions.keys.first else { continue }
-            for isSolid in [true, false] {
-                guard try await node.receipt(of: id, solid: isSolid) != nil else { return .missing }
-            }
-            return isShort ? .short : .reaches(block: number)
+        let (day, count) = (max(1, solid - Self.tronBlocksInDay)...solid, Int(Self.sampledBlocks))
+        let old = try await tronSample(of: Array(day.prefix(count)))
+        if case .receipt(let block) = old { return .reaches(block: block) }
+        switch (old, try await tronSample(of: Array(day.reversed().prefix(count)))) {
+        case (_, .noReceipt), (_, .noBlock), (.noReceipt, .noTransaction): return .missing
+        // A lite node starts from a snapshot that has two days of blocks, but none of their receipts.
+        case (.noReceipt, .receipt), (.noBlock, _): return .short
+        case (_, .receipt(let block)): return .reaches(block: block)
+        case (_, .noTransaction): return .noSample
         }
-        return isShort ? .short : .noSample
+    }
+
+    /// One receipt is enough, because a load balancer can send the next call to a node that lacks the newest blocks.
+    private func tronSample(of numbers: [Int64]) async throws -> TronSample {
+        var (hasBlock, hasTransaction) = (false, false)
+        for number in numbers {
+            guard let block = try await node.solidBlock(number, withTransactions: true) else { continue }
+            hasBlock = true
+            guard let id = block.transactions.keys.first else { continue }
+            hasTransaction = true
+            if try await node.receipt(of: id, solid: true) != nil, try await node.receipt(of: id, solid: false) != nil {
+                return .receipt(block: number)
+            }
+        }
+        guard hasBlock else { return .noBlock }
+        return hasTransaction ? .noReceipt : .noTransaction
     }
 
     private func readTronState(on chain: ChainName, inBlock number: Int64) async {
@@ -63,16 +84,25 @@ extension NodeProbe {
         await read("wallet/getaccount") { try await node.account(holder) != nil }
         await read("wallet/getaccountresource") { try await node.resources(of: holder) }
         await read("wallet/getchainparameters") { try await node.prices() }
-        await read("eth_getLogs at /jsonrpc", isForPayments: false) {
-            let request: JSONValue = [
-                "jsonrpc": "2.0", "id": 1, "method": "eth_getLogs", "params": [logFilter(inBlock: number)],
-            ]
-            let body = try await node.post(request, to: "jsonrpc")
-            return try JSONNode(parsing: body).members(["result"])["result"]?.elements(atMost: 1000).count
-        }
+        await read("eth_getLogs at /jsonrpc", isForPayments: false) { try await tronLogCount(inBlock: number) }
         // java-tron says that it can't simulate calls only if the contract exists.
         guard let token else { return skip("wallet/triggerconstantcontract") }
         let data = TokenTransfer.balanceSelector + Amount(bytes: holder).word
         await read("wallet/triggerconstantcontract") { try await node.call(token, data: data, from: holder) }
+    }
+
+    /// java-tron silently ends a range of logs at its newest block, so an empty list shows nothing by itself.
+    private func tronLogCount(inBlock number: Int64) async throws -> Int {
+        let newest = try await tronJSONRPC("eth_blockNumber", []).amount(bits: 61)
+        guard newest >= Amount(UInt64(number)) else {
+            throw ChainReader.Failure("It doesn't have the block that walletsolidity/ reports, so it omits events.")
+        }
+        return try await tronJSONRPC("eth_getLogs", [logFilter(inBlock: number)]).elements(atMost: 1000).count
+    }
+
+    private func tronJSONRPC(_ method: String, _ parameters: [JSONValue]) async throws -> JSONNode {
+        let request: JSONValue = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": .array(parameters)]
+        let body = try await node.post(request, to: "jsonrpc")
+        return try required(JSONNode(parsing: body).members(["result"])["result"])
     }
 }

@@ -22,7 +22,7 @@ package struct NodeReport: Sendable {
     package enum History: Sendable {
         /// It knows the outcome of a transaction in this block, or on an EVM chain a balance there.
         case reaches(block: Int64)
-        /// It has pruned blocks of the last day.
+        /// It has pruned blocks or receipts of the last day.
         case short
         /// An EVM node has no old state.
         case noArchive

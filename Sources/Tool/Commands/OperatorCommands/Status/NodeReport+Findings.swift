@@ -28,6 +28,9 @@ extension NodeReport.Facts {
     /// Ten of Ethereum's blocks.
     private static let oldestEVMBlock = Duration.seconds(120)
     private static let syncCure = "Wait for the node to sync, or use another node."
+    private static let tronJSONRPCCure =
+        "Set node.jsonrpc.httpFullNodeEnable = true in java-tron's configuration, and route /jsonrpc to its port 8545. "
+        + "See docs/operating/nodes.md."
 
     private var isSolana: Bool { if case .solana = chain.network.family { true } else { false } }
 
@@ -60,10 +63,10 @@ extension NodeReport.Facts {
         case .reaches(let block): .ok("It has the history of \(isSolana ? "slot" : "block") \(block).")
         case .short:
             .warning(
-                "It has less than a day of blocks, so it can't recover or reconcile older payments.",
+                "It has less than a day of history, so it can't recover or reconcile older payments.",
                 cure: isSolana
                     ? "Raise the node's --limit-blockstore-size, or use a provider with full history."
-                    : "Use a full node instead of a lite one for those tasks.")
+                    : "Use a full node for those tasks, or wait: a lite node keeps the history since its snapshot.")
         case .noArchive:
             .warning(
                 "It doesn't serve old balances. Payments work, but reconciling a past period doesn't.",
@@ -102,7 +105,9 @@ extension NodeReport.Facts {
         guard essential.isEmpty else { return .failure((essential + others).joined(separator: " "), cure: cure) }
         if let limit { return .failure(limit.sentence, cure: rateCure) }
         guard others.isEmpty else {
-            return .warning("\(others.joined(separator: " ")) Only renclave audit reconcile requires this.", cure: cure)
+            let text = "\(others.joined(separator: " ")) Only renclave audit reconcile requires this."
+            guard case .tron = chain.network.family else { return .warning(text, cure: cure) }
+            return .warning(text, cure: Self.tronJSONRPCCure)
         }
         guard !reads.isEmpty else { return .unchecked("No method was tried.", cure: "Fix the other checks first.") }
         let skipped = reads.filter { $0.outcome == nil }.map(\.method)
