@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import Contract
 import Intent
 import TextFormats
@@ -9,12 +8,10 @@ import TextFormats
 /// The result of `getTransaction`, reduced to what it has done to the quorum's accounts.
 struct SolanaRecord: Sendable {
     /// The balance of one account around the transaction.
-    struct Change: Sendable {
+    private struct Change: Sendable {
         let key: String
         var before = Amount.zero
         var after = Amount.zero
-        /// False for a token account in a transaction without a token program, whose balance nodes leave out.
-        var isReported = true
     }
 
     /// A change with the one whom it concerns.
@@ -26,15 +23,7 @@ struct SolanaRecord: Sendable {
 
     let execution: Execution
     /// Of the quorum's accounts: lamports for an address, and tokens for a token account.
-    let changes: [Change]
-    private(set) var isReadable = true
-
-    /// For a transaction of which only the place in the chain is known.
-    init(unreadable listed: Execution) {
-        execution = listed
-        changes = []
-        isReadable = false
-    }
+    private let changes: [Change]
 
     /// - Parameter holdings: the quorum's accounts, by their keys.
     init(_ node: JSONNode, id: String, holdings: [String: Holding], scope: ChainScope) throws {
@@ -46,8 +35,7 @@ struct SolanaRecord: Sendable {
         let tokenChanges = Dictionary(tokens.map { ($0.change.key, $0.change) }) { first, _ in first }
         changes = coins.compactMap { posting in
             guard let holding = holdings[posting.party] else { return nil }
-            return holding.asset == Flow.coin
-                ? posting.change : tokenChanges[posting.party] ?? Change(key: posting.party, isReported: false)
+            return holding.asset == Flow.coin ? posting.change : tokenChanges[posting.party]
         }
         var fee = try meta.required("fee").amount()
         let paysFee = scope.addresses.contains(keys[0])
@@ -71,18 +59,28 @@ struct SolanaRecord: Sendable {
             fee: paysFee ? fee : .zero, flows: flows.filter(scope.concerns))
     }
 
+    /// nil for a token account in a transaction without a token program, whose balance nodes leave out.
+    func step(of key: String) -> SolanaLine.Step? {
+        guard let change = changes.first(where: { $0.key == key }) else { return nil }
+        return SolanaLine.Step(slot: execution.block, before: change.before, after: change.after)
+    }
+
     /// Of a token account with extensions, in lamports.
     private static let highestRent = Amount(3_000_000)
 
-    /// The message's own keys, then those from lookup tables.
+    /// The message's own keys, then those from lookup tables. The signers come first.
+    ///
+    /// The node parses the message, because a stranger's need not fit the limits of what the enclave signs.
     private static func keys(of result: JSONBody, _ meta: JSONBody) throws -> ([String], signers: Int) {
-        let text = try result.required("transaction").list().first?.utf8() ?? []
-        let listed = try SolanaKeys(ofSigned: Base64.decode(text.span) ?? [])
-        var keys = listed.addresses
+        let message = try result.required("transaction").object().required("message").object()
+        var keys = try message.required("accountKeys").list().map { try $0.string() }
+        guard !keys.isEmpty else { throw message.node.refusal(.outOfRange, "has no fee payer") }
+        let signers = try message.required("header").object().required("numRequiredSignatures")
+            .number(in: 1...keys.count)
         for kind in ["writable", "readonly"] {
             keys += try meta["loadedAddresses"]?.object()[kind]?.list().map { try $0.string() } ?? []
         }
-        return (keys, listed.signerCount)
+        return (keys, signers)
     }
 
     private static func coinPostings(in meta: JSONBody, keys: [String]) throws -> [Posting] {

@@ -39,8 +39,6 @@ struct SolanaMessage: Sendable {
     let version: Version
     /// The first one pays the fee.
     let signers: [SolanaAccount]
-    /// Without those from lookup tables.
-    fileprivate let listed: [SolanaAccount]
     let blockhash: [UInt8]
     let instructions: [SolanaInstruction]
     let budget: Budget
@@ -80,7 +78,6 @@ struct SolanaMessage: Sendable {
                 bystanderCount: call.accounts.reversed().prefix { bystanders.contains(Int($0)) }.count)
         }
         bytes = Array(start.dropLast(reader.rest.count))
-        self.listed = listed
         signers = Array(listed.prefix(signing))
         blockhash = Array(parts.blockhash)
         let prices = zip(instructions, parts.calls).filter { $0.0.setsPrice }.map { $0.1.data.indices.dropFirst() }
@@ -158,25 +155,6 @@ struct SolanaMessage: Sendable {
             unitLimit: mask & 0b100 == 0 ? nil : try reader.number(UInt32.self),
             dataLimit: mask & 0b1000 == 0 ? nil : try reader.number(UInt32.self),
             heapBytes: mask & 0b1_0000 == 0 ? nil : try reader.number(UInt32.self))
-    }
-}
-
-/// The accounts that a signed transaction lists, without those from lookup tables.
-package struct SolanaKeys {
-    /// The signers come first.
-    package let addresses: [String]
-    package let signerCount: Int
-
-    /// Reads only the network's form, so that a chosen signature can't pass for the start of a message.
-    package init(ofSigned bytes: [UInt8]) throws {
-        let message = try TransactionReader.whole(bytes) { reader in
-            if bytes.first != 0x81 { _ = try reader.take(64 * Int(reader.byte())) }
-            let message = try SolanaMessage(&reader)
-            if message.version == .one { _ = try reader.take(64 * message.signers.count) }
-            return message
-        }
-        addresses = message.listed.map(\.description)
-        signerCount = message.signers.count
     }
 }
 
