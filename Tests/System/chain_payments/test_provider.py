@@ -16,7 +16,7 @@ def post(provider, method):
 
 @pytest.mark.parametrize(("plan", "status", "words", "seconds"), [
     (TRONGRID_WITHOUT_KEY, 429, b"allowed_rps(3)", 5), (TRONGRID, 403, b"suspended for 30 s", 30),
-    (JAVA_TRON, 200, b'{"Error": "class', 1), (HELIUS, 429, b"-32429", 1), (QUICKNODE, 200, b"15/second", 1),
+    (JAVA_TRON, 200, b'{"Error": "lack', 1), (HELIUS, 429, b"-32429", 1), (QUICKNODE, 200, b"15/second", 1),
     (SOLANA_DEVNET, 429, b"specific RPC call", 10), (Plan(15), 429, b"", 1)])
 def test_one_call_too_many_is_refused_until_the_window_or_the_suspension_ends(plan, status, words, seconds):
     times = [0]

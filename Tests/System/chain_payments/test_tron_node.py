@@ -9,7 +9,7 @@ import time
 
 import pytest
 from tron_account import TronAccount, call_data
-from tron_api import BROADCAST, LITE_NODE
+from tron_api import BROADCAST, LITE_NODE, OVER_LIMIT
 from tron_chain import (
     DAY,
     FULL_BLOCK,
@@ -77,6 +77,17 @@ def pay(node, *arguments, **fields):
     return info(node, transaction)
 
 
+def log_call(first, last):
+    return {"jsonrpc": "2.0", "id": 1, "method": "eth_getLogs",
+            "params": [{"fromBlock": hex(first), "toBlock": hex(last), "address": [f"0x{USDT[2:]}"]}]}
+
+
+def logs(node, first, last):
+    """The block of each log, or the error's code."""
+    reply = call(node, "jsonrpc", **log_call(first, last))
+    return reply["error"]["code"] if "error" in reply else [int(each["blockNumber"], 16) for each in reply["result"]]
+
+
 def test_blocks_begin_in_the_past_and_solidity_serves_only_solid_ones(node):
     before = time.time() * 1000
     node.pass_blocks(300)
@@ -114,7 +125,7 @@ def test_failed_calls_are_mined_and_burn_their_fee(node):
     assert (receipt["result"], receipt["energy_fee"], node.balance(ANN, USDT)) == ("REVERT", REVERT_ENERGY * 100, 0)
     trial = call(node, "wallet/triggerconstantcontract", owner_address=to_hex_address(OWNER.address),
                  contract_address=USDT, data=call_data("transfer(address,uint256)", ANN, 5).hex())
-    assert trial["result"]["result"] and trial["transaction"]["ret"] == [{"ret": "FAILED"}]
+    assert trial["result"]["result"] and trial["transaction"]["ret"] == [{"ret": "FAILED", "contractRet": "REVERT"}]
 
 
 def test_a_token_can_succeed_without_moving_anything(node):
@@ -177,9 +188,70 @@ def test_a_node_can_hide_a_mined_transaction(node):
     assert [bool(call(node, "wallet/getblock", id_or_num=str(number))) for number in (0, block.number)] == [True, False]
 
 
-def test_a_hosted_node_requires_its_key_and_limits_the_rate(node):
-    node.api_key, node.rate_limited, key = "key", 1, {API_KEY_HEADER: "key"}
-    assert [post(node, "wallet/getchainparameters", headers)[0] for headers in ({}, key, key)] == [401, 429, 200]
+def test_a_hosted_node_requires_its_key_and_java_tron_refuses_with_the_status_200(node):
+    node.api_key, node.is_over_limit, key = "key", iter([True, True, False]).__next__, {API_KEY_HEADER: "key"}
+    assert post(node, "wallet/getblock")[0] == 401
+    assert [post(node, path, key) for path in ("wallet/getblock", "jsonrpc")] == [(200, OVER_LIMIT)] * 2
+    assert "blockID" in call(node, "wallet/getblock", headers=key)
+
+
+def test_blocks_can_pass_while_a_slow_client_reads(node):
+    node.calls_per_block, start = 3, node.head.number
+    assert [call(node, "wallet/getblock")["block_header"]["raw_data"]["number"] - start for _ in range(6)] == [
+        0, 0, 1, 1, 1, 2]
+
+
+def test_a_snapshot_has_recent_blocks_but_no_receipts_or_logs(node):
+    block = node.mine(earlier := signed(node, 5, USDT))
+    node.restart_from_snapshot(blocks=2)
+    later = pay(node, 6, USDT)["blockNumber"]
+    assert call(node, "wallet/getblock", id_or_num=str(block.number), detail=True)["transactions"]
+    assert (info(node, earlier), call(node, "wallet/gettransactioninfobyblocknum", num=block.number)) == ({}, [])
+    assert call(node, "wallet/getblock", id_or_num=str(block.number - 2)) == {}
+    assert (logs(node, block.number, later), logs(node, later, later)) == (4444, [later])
+    node.has_history = False
+    assert logs(node, later, later) == 4444
+
+
+def test_a_range_of_logs_is_silently_shortened_at_either_end(node):
+    first, second, third = (pay(node, 5, USDT)["blockNumber"] for _ in range(3))
+    assert logs(node, first, third + 10_000) == [first, second, third] and logs(node, third + 1, third + 2) == []
+    node.log_lag, node.receipts_from = lambda: 1, second
+    assert logs(node, first, third) == [second]
+    node.pruned_below, node.reports_pruned_logs = second, False
+    assert logs(node, first, third) == [second]
+    node.max_log_blocks = 1
+    assert (logs(node, first - 1, second), logs(node, second, first)) == (-32602, -32602)
+
+
+def test_one_backend_serves_a_whole_batch_and_numbers_the_logs_of_a_block(node):
+    block = node.mine(signed(node), signed(node, 5, USDT), signed(node, 5, USDT))
+    node.lag, number = iter([1, 0]).__next__, block.number
+    batch = [{"jsonrpc": "2.0", "id": 0, "method": "eth_blockNumber"}, log_call(number, number)]
+    assert [each["result"] for each in node.honest("jsonrpc", batch)] == [hex(number - 1), []]
+    head, found = (each["result"] for each in node.honest("jsonrpc", batch))
+    assert head == hex(number) and [(each["transactionIndex"], each["logIndex"]) for each in found] == [
+        ("0x1", "0x0"), ("0x2", "0x1")]
+
+
+def test_a_range_of_blocks_begins_where_the_node_has_blocks_and_ends_at_its_head(node):
+    def numbers(start, end):
+        return [each["block_header"]["raw_data"]["number"]
+                for each in call(node, path, startNum=start, endNum=end)["block"]]
+
+    path, solid = "walletsolidity/getblockbylimitnext", node.solid.number
+    assert numbers(solid - 1, solid + 5) == [solid - 1, solid] and call(node, path, startNum=1, endNum=102) == {}
+    node.pruned_below = 50
+    assert post(node, path, startNum=60, endNum=61) == (200, LITE_NODE)
+    node.is_history_open = True
+    assert numbers(10, 12) == [50, 51]
+
+
+def test_only_a_sender_has_an_operation_time_which_is_that_of_the_block_before(node):
+    parent = node.chain.blocks[pay(node)["blockNumber"] - 1]
+    node.solidify()
+    assert [call(node, "walletsolidity/getaccount", address=address).get("latest_opration_time")
+            for address in (to_hex_address(OWNER.address), ANN)] == [parent.time, None]
 
 
 def test_a_full_block_has_a_receipt_for_each_transaction_except_on_a_lite_node(node):

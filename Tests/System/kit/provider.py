@@ -2,8 +2,8 @@
 # Copyright (c) the renclave authors
 """A hosted provider in front of any mock node, with the limits of one of its plans.
 
-java-tron's refusal follows its RateLimiterServlet. The providers publish no source, so their statuses and messages are
-those that their users have recorded. How they count is unknown: the window here slides, which is the strictest way.
+java-tron's refusal follows RateLimiterServlet in 4.8.3. The providers publish no source, so their statuses and messages
+are those that their users have recorded. How they count is unknown: the window here slides, which is the strictest way.
 """
 
 import collections
@@ -38,8 +38,8 @@ TRONGRID_WITHOUT_KEY = Plan(3, suspension=5, latency=0.1,
                             message="request rate exceeded the allowed_rps({calls})" + SUSPENDED)
 TRONGRID = Plan(15, suspension=30, latency=0.03, status=403,
                 message="The key exceeds the frequency limit({calls})" + SUSPENDED)
-# Its operator chooses the rate.
-JAVA_TRON = Plan(15, status=200, message="class java.lang.IllegalAccessException : lack of computing resources")
+# Its operator chooses the rate. Without rate.limiter.apiNonBlocking, it delays a call instead.
+JAVA_TRON = Plan(15, status=200, message="lack of computing resources")
 HELIUS = Plan(10, latency=0.025, code=-32429, message="rate limited")
 # In Agave, this code means a skipped slot. It has also been seen with status 429.
 QUICKNODE = Plan(15, most_accounts=5, latency=0.03, status=200, code=-32007, message=(

@@ -2,8 +2,8 @@
 # Copyright (c) the renclave authors
 """The HTTP calls of a Tron node.
 
-Responses follow the servlets of java-tron 4.8.0, in framework/src/main/java/org/tron/core/services/http. The mock has
-not been compared with a running node.
+Responses follow the servlets of java-tron 4.8.3, in framework/src/main/java/org/tron/core/services/http/servlets. The
+mock has not been compared with a running node.
 """
 
 import hashlib
@@ -11,12 +11,12 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from geth_node import is_wanted
 from tron_chain import TRANSFER, Block, Receipt, Rejection, State, Transaction
 from tronpy.proto import tron_pb2
 
 BROADCAST = "wallet/broadcasthex"
 LITE_NODE = b"this API is closed because this node is a lite fullnode"
+OVER_LIMIT = b'{"Error":"lack of computing resources"}\n'
 MESSAGES = {"REVERT": "REVERT opcode executed", "OUT_OF_ENERGY": "Not enough energy for 'SSTORE' operation executing"}
 OUT_OF_TIME = "class org.tron.core.vm.program.Program$OutOfTimeException : CPU timeout for 'SLOAD' operation executing"
 
@@ -69,15 +69,29 @@ class View:
             return {}
         if number > self.head.number or 0 < number < self.node.pruned_below:
             return {}
+        return self.block_json(number, request.get("detail", False))
+
+    def block_range(self, request: dict) -> dict | bytes:
+        """It counts from the first block that the node has, so a pruned start silently moves the whole range."""
+        if self.is_history_closed:
+            return LITE_NODE
+        start, end = request.get("startNum", 0), request.get("endNum", 0)
+        if not 0 < end - start <= 100 or end <= 0:
+            return {}
+        later = range(max(1, start, self.node.pruned_below), self.head.number + 1)[:100]
+        numbers = [0, *later] if start == 0 else later
+        return {"block": [self.block_json(number, True) for number in numbers[:end - start]]}
+
+    def block_json(self, number: int, has_detail: bool) -> dict:
         block = self.chain.blocks[number]
         root = hashlib.sha256(b"".join(each.transaction.signed for each in block.receipts)).hexdigest()
         is_empty = not (block.receipts or self.chain.traffic_per_block)
         header = sparse(number=number, txTrieRoot="00" * 32 if is_empty else root,
                         witness_address="41" + f"{number % 27 + 1:02x}" * 20,
                         parentHash=self.chain.blocks[number - 1].id if number else "00" * 32,
-                        version=number and 32, timestamp=block.time)
+                        version=number and 40, timestamp=block.time)
         return sparse(blockID=block.id, block_header=sparse(raw_data=header, witness_signature=number and "01" * 65),
-                      transactions=request.get("detail") and [
+                      transactions=has_detail and [
                           transaction_json(each.transaction, {"contractRet": each.result})
                           for each in self.chain.contents(block)])
 
@@ -94,6 +108,7 @@ class View:
         first = next((each.number for each in self.chain.blocks if each.state.is_active(address)), self.head.number)
         return fields | sparse(
             create_time=self.chain.blocks[max(1, first - 1)].time, free_net_usage=self.state["free_net_used", address],
+            latest_opration_time=self.state["operation_time", address],  # java-tron's spelling
             net_window_size=28_800_000, net_window_optimized=True, asset_optimized=True,
             account_resource={"energy_window_size": 28_800_000, "energy_window_optimized": True},
             owner_permission={"permission_name": "owner"} | permission,
@@ -135,7 +150,8 @@ class View:
         whole.raw_data.ref_block_bytes, whole.raw_data.ref_block_hash = map(
             bytes.fromhex, (reference[12:16], reference[16:32]))
         whole.raw_data.expiration, message = self.head.time + 60_000, MESSAGES.get(run.result, "").encode().hex()
-        transaction = transaction_json(Transaction(whole.SerializeToString()), sparse(ret=message and "FAILED"))
+        outcome = sparse(ret=message and "FAILED", contractRet=run.result == "REVERT" and run.result)
+        transaction = transaction_json(Transaction(whole.SerializeToString()), outcome)
         return sparse(result=sparse(result=True, message=message), energy_used=run.energy, constant_result=[run.output],
                       logs=list(run.logs), transaction=transaction | {"visible": False})
 
@@ -151,14 +167,14 @@ class View:
                 "transaction": json.dumps(echo)}
 
     def info(self, request: dict) -> dict | bytes:
-        if self.node.pruned_below and not self.node.is_history_open:
+        if self.is_history_closed:
             return LITE_NODE
         place = self.chain.find(bytes.fromhex(request.get("value", "")).hex())
         return receipt_json(*place) if place and self.has_receipts(place[0].number) else {}
 
     def block_infos(self, request: dict) -> dict | list | bytes:
         """An empty block, an unknown block and missing receipts all give an empty list."""
-        if self.node.pruned_below and not self.node.is_history_open:
+        if self.is_history_closed:
             return LITE_NODE
         if (number := request.get("num", 0)) <= 0:
             return {}
@@ -167,33 +183,25 @@ class View:
         block = self.chain.blocks[number]
         return [receipt_json(block, each) for each in self.chain.contents(block)]
 
-    def has_receipts(self, number: int) -> bool:
-        return self.node.has_history and self.node.pruned_below <= number <= self.head.number
+    @property
+    def is_history_closed(self) -> bool:
+        return bool(self.node.pruned_below) and not self.node.is_history_open
 
-    def json_rpc(self, request: dict) -> dict:
-        """Only eth_getLogs, after TronJsonRpcImpl and LogFilterWrapper. Addresses there have no prefix 41."""
-        query, reply = request["params"][0], {"jsonrpc": "2.0", "id": request["id"]}
-        first, last = (int(query[name], 16) for name in ("fromBlock", "toBlock"))
-        if last - first > 5000:
-            return reply | {"error": {"code": -32005, "message": "exceed max block range: 5000"}}
-        logs = [{"address": f"0x{log['address'][-40:]}", "topics": [f"0x{each}" for each in log["topics"]],
-                 "data": f"0x{log['data']}", "blockNumber": hex(block.number),
-                 "transactionHash": f"0x{receipt.transaction.id}"}
-                for block in self.chain.blocks[max(first, self.node.pruned_below):min(last, self.head.number) + 1]
-                for receipt in block.receipts if receipt.run and self.node.has_history for log in receipt.run.logs]
-        return reply | {"result": [log for log in logs if is_wanted(log, query)]}
+    def has_receipts(self, number: int) -> bool:
+        return self.node.has_history and self.node.first_receipts <= number <= self.head.number
 
 
 PATHS: dict[str, Callable[[View, dict], dict | list | bytes]] = {
     "wallet/getblock": View.block,
     "walletsolidity/getblock": View.block,
+    "wallet/getblockbylimitnext": View.block_range,
+    "walletsolidity/getblockbylimitnext": View.block_range,
     "wallet/getaccount": View.account,
     "walletsolidity/getaccount": View.account,
     "wallet/getaccountresource": View.resources,
     "wallet/getchainparameters": View.parameters,
     "wallet/triggerconstantcontract": View.constant_call,
     "walletsolidity/triggerconstantcontract": View.constant_call,
-    "jsonrpc": View.json_rpc,
     BROADCAST: View.broadcast,
     "wallet/gettransactioninfobyid": View.info,
     "walletsolidity/gettransactioninfobyid": View.info,

@@ -2,7 +2,7 @@
 # Copyright (c) the renclave authors
 """The blocks, accounts and pool behind tron_node.py.
 
-Checks, their order, fees and error texts follow java-tron 4.8.0: Wallet, Manager, BandwidthProcessor, ReceiptCapsule,
+Checks, their order, fees and error texts follow java-tron 4.8.3: Wallet, Manager, BandwidthProcessor, ReceiptCapsule,
 TransferActuator and VMActuator. No bytecode runs, used resources never recover, each account has only one key, and
 there are no maintenance periods. Addresses are hex with the prefix 41, amounts are sun, and times are milliseconds.
 """
@@ -79,13 +79,13 @@ class Transaction:
                        if self.signatures else "miss sig or contract")
         elif self.raw.contract[0].Permission_id not in (0, 2):
             problem = "permission isn't exit"
-        elif len(signature := self.signatures[0]) < 65:
+        elif not 65 <= len(signature := self.signatures[0]) <= 68:
             problem = f"Signature size is {len(signature)}"
         else:
             try:
                 key = Signature(signature[:65]).recover_public_key_from_msg_hash(bytes.fromhex(self.id))
                 if key.to_hex_address() != controllers.get(self.sender, self.sender):
-                    problem = (f"{signature.hex()} is signed by {key.to_base58check_address()} "
+                    problem = (f"{self.id} is signed by {key.to_base58check_address()} "
                                "but it is not contained of permission.")
             except BadSignature as error:
                 problem = str(error)
@@ -129,7 +129,10 @@ class Receipt(NamedTuple):
 
 
 class State(dict):
-    """Numbers by (name, address), where a name is "balance", a resource or a token. Active accounts have a balance."""
+    """Numbers by (name, address). Active accounts have a balance.
+
+    A name is "balance", a resource, a token, or "operation_time": that of the block before the last own transaction.
+    """
 
     def __missing__(self, _key: tuple[str, str]) -> int:
         return 0
@@ -261,7 +264,7 @@ class TronChain:
             raise Rejection("DUP_TRANSACTION_ERROR", "Dup transaction.")
         if not state.is_active(sender):
             raise invalid(f"account [{to_base58check_address(sender)}] does not exist")
-        resources = self._pay_bandwidth(transaction, state)
+        resources, state["operation_time", sender] = self._pay_bandwidth(transaction, state), self.head.time
         fee = resources.get("net_fee", 0) + state.burn(sender, self.parameters["getMemoFee"] if raw.data else 0)
         if transaction.token is None:
             return state, Receipt(transaction, fee + self._transfer(transaction, state), resources, None)

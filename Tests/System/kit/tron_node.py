@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A mock of a Tron node's HTTP API, with the faults that a test gives it.
+"""A mock of java-tron 4.8.3 with all its ports behind one URL, and with the faults that a test gives it.
 
-`tron_api.py` has its calls, and `tron_chain.py` its blocks and accounts. It mines only when it is told to.
-Helpers accept base58 or hex addresses.
+`tron_api.py` and `tron_jsonrpc.py` have its calls, and `tron_chain.py` its blocks and accounts. It mines only when it
+is told to. Helpers accept base58 or hex addresses.
 """
 
 import contextlib
+import itertools
 import json
 import threading
 from collections.abc import Callable
@@ -15,8 +16,9 @@ from typing import Any
 from background import repeating
 from google.protobuf.message import DecodeError
 from http_double import JSONServer
-from tron_api import BROADCAST, PATHS, View
+from tron_api import BROADCAST, OVER_LIMIT, PATHS, View
 from tron_chain import GENESIS, USDT, Block, Receipt, Rejection, Token, Transaction, TronChain
+from tron_jsonrpc import JSON_RPC, JSONRPCView
 from tronpy.keys import to_hex_address
 
 API_KEY_HEADER = "TRON-PRO-API-KEY"
@@ -34,10 +36,13 @@ class TronNode(JSONServer):
         self.held: list[Transaction] = []
         self.last_headers: Any = None
         self.lag: Callable[[], int] = lambda: 0  # how many of the newest blocks a reading call doesn't see
+        self.log_lag: Callable[[], int] = lambda: 0  # how many more of them /jsonrpc doesn't see
         self.has_history = True  # Without it, every transaction ID is unknown.
         self.pruned_below = 0  # A lite node has only block 0 and the blocks from this one on.
         self.is_history_open = False  # whether a lite node looks up transaction IDs at all
-        self.serves_solidity = True  # java-tron serves walletsolidity/ on another port than wallet/.
+        self.receipts_from = 0  # Earlier blocks came with a snapshot, or while the history was switched off.
+        self.reports_pruned_logs = True  # Before 4.8.3, eth_getLogs silently left out blocks without receipts.
+        self.max_log_blocks = 5000
         self.supports_constant = True  # java-tron's default is off.
         self.pauses = 0  # The next so many trial transfers run out of time, as during a garbage collection.
         self.has_peers = True  # Without peers, a broadcast fails before the pool.
@@ -45,7 +50,9 @@ class TronNode(JSONServer):
         self.id_cache: set[str] | None = None  # With a set, each ID is accepted once, whatever became of it.
         self.drops = self.holds = False  # A broadcast succeeds, but the transaction is lost, or waits for `release`.
         self.api_key: str | None = None
-        self.rate_limited = 0  # The next so many calls get status 429.
+        self.is_over_limit: Callable[[], bool] = lambda: False  # for each request; provider.py has limits by the clock
+        self.calls_per_block = 0  # If set, a block passes before every so many requests, as if each took time.
+        self._request_numbers = itertools.count(1)
 
     def peer(self) -> "TronNode":
         """Another node with the same blocks and pool, and with its own faults."""
@@ -60,6 +67,18 @@ class TronNode(JSONServer):
     @property
     def solid(self) -> Block:
         return self.chain.blocks[self.chain.solid]
+
+    @property
+    def first_receipts(self) -> int:
+        """The first block whose receipts and logs it has, unless its history is switched off."""
+        return max(self.pruned_below, self.receipts_from)
+
+    def restart_from_snapshot(self, blocks: int = 22) -> None:
+        """It becomes a lite node that looks up transactions. A real snapshot has 65,536 blocks, and no receipts."""
+        with self.lock:
+            self.receipts_from, self.is_history_open = self.head.number + 1, True
+            self.pruned_below = self.receipts_from - blocks
+            assert self.pruned_below > 1, "A node that has block 1 is a full node."
 
     def fund(self, address: str, sun: int = 0, energy: int = 0, bandwidth: int = 0) -> None:
         """Activates the account, and adds TRX and staked resources. Negative amounts are subtracted."""
@@ -179,7 +198,7 @@ class TronNode(JSONServer):
     def answer(self, _method: str, path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
         """The URL may have a prefix or a query, where some hosted nodes put the API key."""
         path = path.partition("?")[0]
-        path = "jsonrpc" if path.endswith("/jsonrpc") else "/".join(path.split("/")[-2:])
+        path = JSON_RPC if path.endswith(f"/{JSON_RPC}") else "/".join(path.split("/")[-2:])
         request, self.last_headers = body, headers
         with contextlib.suppress(ValueError):
             request = json.loads(body or "{}")
@@ -190,25 +209,28 @@ class TronNode(JSONServer):
                     self.offered.append(Transaction(bytes.fromhex(request["transaction"])))
             if self.api_key and headers.get(API_KEY_HEADER) != self.api_key:
                 return 401, b'{"Error":"ApiKey not exists"}'
-            if self.rate_limited:
-                self.rate_limited -= 1
-                return 429, b'{"Error":"request rate exceeded"}'
-        if path not in PATHS or (path.startswith("walletsolidity/") and not self.serves_solidity):
+            if self.calls_per_block and next(self._request_numbers) % self.calls_per_block == 0:
+                self.pass_blocks()
+            if self.is_over_limit():
+                return 200, OVER_LIMIT
+        if path not in (*PATHS, JSON_RPC):
             return 404, b"<html>HTTP ERROR 404 Not Found</html>"
         response = self.faults[path](request) if path in self.faults else self.honest(path, request)
         return 200, response if isinstance(response, bytes) else json.dumps(response).encode() + b"\n"
 
-    def honest(self, path: str, request: dict) -> dict | list | bytes:
-        if not isinstance(request, dict):
-            return {"Error": "class com.alibaba.fastjson.JSONException : syntax error"}
-        try:
-            with self.lock:
-                self.chain.keep_time()
+    def honest(self, path: str, request: Any) -> dict | list | bytes:
+        with self.lock:
+            self.chain.keep_time()
+            if path == JSON_RPC:
+                return JSONRPCView(self).respond(request)
+            if not isinstance(request, dict):
+                return {"Error": "INVALID JSON body"}
+            try:
                 return PATHS[path](View(self, path), request)
-        except DecodeError as error:
-            return {"Error": f"class com.google.protobuf.InvalidProtocolBufferException : {error}"}
-        except (KeyError, TypeError, ValueError) as error:
-            return {"Error": f"class org.tron.core.services.http.JsonFormat$ParseException : {error}"}
+            except DecodeError:
+                return {"Error": "transaction rejected by admission check"}
+            except (KeyError, TypeError, ValueError) as error:
+                return {"Error": str(error)}
 
     def broadcast(self, transaction: Transaction) -> None:
         if not self.has_peers:
