@@ -15,6 +15,8 @@ struct Gaps: Sendable {
     var unread: [Holding: ChainReader.Failure] = [:]
     /// The holdings whose transactions are gone for good, through a block.
     var lost: [Holding: BlockMark] = [:]
+    /// Those of ``lost`` whose blocks are too many to read. Only TRX needs whole blocks.
+    var skipped: Set<Holding> = []
     /// The EVM addresses whose code couldn't be read.
     var unknownCode: [String: ChainReader.Failure] = [:]
     /// Why the node as a whole has failed. The transactions that were found are certain, but no totals add up.
@@ -37,12 +39,13 @@ extension ChainHistory {
 
     /// - Parameter isContinued: whether the next run takes up what was left unread.
     func findingsOfGaps(isContinued: Bool) -> [Finding] {
-        findingsOfLostBlocks + findingsOfOpenings(isContinued: isContinued)
+        findingsOfLostBlocks + findingsOfSkippedBlocks + findingsOfOpenings(isContinued: isContinued)
             + findingsOfUnread(isContinued: isContinued)
     }
 
     private var findingsOfLostBlocks: [Finding] {
-        let byBlock = Dictionary(grouping: gaps.lost) { $0.value.number }
+        let pruned: [Holding: BlockMark] = gaps.lost.filter { !gaps.skipped.contains($0.key) }
+        let byBlock = Dictionary(grouping: pruned) { $0.value.number }
         return byBlock.sorted { $0.key < $1.key }.map { number, holdings in
             let who = Self.named(Set(holdings.map(\.key.address))).joined(separator: ", ")
             let time = Moment(milliseconds: holdings.map(\.value.time).max() ?? 0).text
@@ -50,6 +53,15 @@ extension ChainHistory {
                 .uncheckable,
                 "The node no longer has all history of \(who) through block \(number) (\(time)), so that part isn't "
                     + "checked. To check it, use --since and --until with a node that keeps its history.")
+        }
+    }
+
+    private var findingsOfSkippedBlocks: [Finding] {
+        Self.named(Set(gaps.skipped.map(\.address))).map { who in
+            Finding(
+                .uncheckable,
+                "The TRX of \(who) is checked only by its balance, because one run reads at most a day's blocks. Run "
+                    + "the check every hour with --state, or use --since and --until for one day at a time.")
         }
     }
 
