@@ -168,7 +168,6 @@ extension ChainBooks {
             // The next run then meets the payment again.
             case .failure(let failure) where !failure.lacksState: history.gaps.unread[.coin(of: key.payer)] = failure
             case .failure:
-                guard attempt.time < watchStart(of: key.payer, in: history) else { continue }
                 history.findings.append(
                     Finding(
                         .uncheckable,

@@ -104,6 +104,27 @@ def test_pruned_blocks_with_an_honest_payment_are_given_up_once_and_a_later_thef
     assert found(on_evm.reconcile(HOURLY, 1)) == [stolen]
 
 
+def test_coins_stolen_after_pruned_blocks_with_the_nonce_of_a_logged_attempt_are_named(on_evm):
+    ledger = on_evm.ledger
+    fund(on_evm)
+    on_evm.reconcile(HOURLY)
+    ledger.submit(on_evm.sign(9))
+    ledger.finalize()
+    ledger.prune()
+    on_evm.sign(8)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
+    fund(on_evm)
+    assert found(on_evm.reconcile(HOURLY, 1)) == [stolen]
+
+
+def test_coins_stolen_before_the_first_run_are_named_without_the_opening_state(on_evm):
+    ledger = on_evm.ledger
+    fund(on_evm)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
+    ledger.node.pass_blocks(140)
+    assert found(on_evm.reconcile(f"--from-block {ledger.name}=1", 1)) == [stolen]
+
+
 def test_events_that_a_provider_repeats_or_withdraws_are_no_theft(on_evm):
     def logs(parameters):
         honest = node.honest("eth_getLogs", parameters)

@@ -278,7 +278,7 @@ def test_a_strangers_lamports_raise_no_alarm_and_an_unreadable_transaction_hides
     ledger.node.faults["getTransaction"] = lambda given: honest("getTransaction", given) | (
         {"transaction": ["gg==", "base64"]} if given[0] == gift else {})
     result = business.reconcile(code=1)
-    assert found(result) == [stolen] and gift in found(result, "not_checked")
+    assert found(result) == [stolen] and gift in " ".join(found(result, "not_checked"))
     ledger.node.faults["getTransaction"] = lambda given: None if given[0] == gift else honest("getTransaction", given)
     assert found(business.reconcile(code=1)) == [stolen]
 

@@ -86,7 +86,23 @@ struct EVMTransactions: Sendable {
         let end: Int64 = closing ?? afterLogged ?? opening ?? 0
         let start: Int64 = opening ?? afterEarlier ?? inPeriod.last ?? end
         guard start <= end else { throw contradiction("The node reports that the nonce of \(address) has decreased.") }
-        return start..<end
+        guard opening == nil else { return start..<end }
+        let lowest = await firstNonce(of: address, downFrom: start, in: history)
+        return lowest..<end
+    }
+
+    /// The receipts don't show whether the unlogged nonces just below theirs are in the period, but the blocks do.
+    /// After a failure, the books report those nonces as earlier ones.
+    private func firstNonce(of address: String, downFrom start: Int64, in history: ChainHistory) async -> Int64 {
+        var finder = NonceFinder(address: address, in: history, scope: scope, call: call)
+        var first = start
+        while first > max(0, start - Int64(Self.mostSearches)), !scope.log.has(first - 1, of: address) {
+            guard let block = try? await finder.block(using: first - 1), block > finder.first,
+                (try? await transaction(of: address, nonce: first - 1, inBlock: block)) != nil
+            else { break }
+            first -= 1
+        }
+        return first
     }
 
     private func contradiction(_ sentence: String) -> ChainReader.Failure {
@@ -161,20 +177,20 @@ struct EVMTransactions: Sendable {
 
     // MARK: Transactions without a logged receipt
 
-    /// - Returns: false if the search has failed, which the gaps then say.
+    /// - Returns: false if some nonces weren't found, which the gaps then say.
     private func search(
         _ nonces: Range<Int64>, of address: String, besides used: Set<Int64>, _ history: inout ChainHistory
     ) async -> Bool {
         guard history.gaps.stop == nil else { return false }
-        let (coin, firstFound) = (Holding.coin(of: address), used.min() ?? .max)
-        let (isUnread, isPruned) = (history.gaps.unread[coin] != nil, history.gaps.lost[coin] != nil)
+        let coin = Holding.coin(of: address)
+        let isUnread = history.gaps.unread[coin] != nil
         do {
-            // A logged nonce whose receipt is in a gap must not keep a later theft from being named.
-            try await addSearched(nonces, of: address, to: &history) { nonce in
-                let mayBeInGap = isUnread || isPruned && nonce < firstFound
-                return used.contains(nonce) || mayBeInGap && scope.log.has(nonce, of: address)
+            // The next run asks again for a receipt that has failed.
+            let isComplete = try await addSearched(nonces, of: address, to: &history) { nonce in
+                used.contains(nonce) || isUnread && scope.log.has(nonce, of: address)
             }
-            return true
+            if !isComplete, history.gaps.lost[coin] == nil { history.gaps.lost[coin] = history.closing.block }
+            return isComplete
         } catch {
             let failure = scope.failure(error)
             if failure.isRateLimit {
@@ -188,33 +204,32 @@ struct EVMTransactions: Sendable {
         }
     }
 
+    /// It starts with the newest nonce, so that those in pruned blocks keep no later theft from being named.
+    ///
+    /// - Returns: false if it has reached a nonce that it can't find in the node's blocks.
     private func addSearched(
         _ nonces: Range<Int64>, of address: String, to history: inout ChainHistory, skipping isSkipped: (Int64) -> Bool
-    ) async throws {
+    ) async throws -> Bool {
         let (log, coin) = (scope.log, Holding.coin(of: address))
         let logged = Set(log.transactions.lazy.filter { $0.payer == address }.compactMap(\.id))
-        let first = (history.gaps.lost[coin] ?? history.opening.position(of: coin)).number
+        let mayBeEarlier = history.gaps.lost[coin] != nil || history.gaps.openings[coin] != nil
         var unlogged = 0
-        var finder = NonceFinder(
-            address: address, after: first, through: history.closing.block.number, scope: scope, call: call)
-        for nonce in nonces where !isSkipped(nonce) {
+        var finder = NonceFinder(address: address, in: history, scope: scope, call: call)
+        for nonce in nonces.reversed() where !isSkipped(nonce) {
             guard unlogged < Self.mostSearches else {
-                let rest = log.countOfLacking(nonce..<nonces.upperBound, of: address)
+                let rest = log.countOfLacking(nonces.lowerBound..<nonce + 1, of: address)
                 let sentence = "\(address) has used \(rest) more nonces that are missing from the audit log."
                 if rest > 0 { history.findings.append(Finding(.unexplained, sentence)) }
-                return
+                return true
             }
-            let block = try await finder.block(using: nonce)
+            guard let block = try await finder.block(using: nonce) else { return false }
             if let found = try await transaction(of: address, nonce: nonce, inBlock: block) {
                 history.executions.append(found)
                 let isAdopted = found.time ?? .max >= scope.adoptions[address] ?? 0
                 if found.deposit == nil, isAdopted, !logged.contains(found.id) { unlogged += 1 }
                 continue
             }
-            // The search can't reach back before its first block.
-            if history.gaps.lost[coin] != nil || history.gaps.openings[coin] != nil, block <= first + 1 {
-                throw ChainReader.Failure.lacksState(of: "the block that used nonce \(nonce) of \(address)")
-            }
+            if mayBeEarlier, block <= finder.first + 1 { return false }
             unlogged += 1
             let isLogged = log.delegators.contains(address)
             history.findings.append(
@@ -224,6 +239,7 @@ struct EVMTransactions: Sendable {
                         + "The audit log has "
                         + (isLogged ? "an authorization, but doesn't record its nonce." : "none.")))
         }
+        return true
     }
 
     /// nil if the block has none.

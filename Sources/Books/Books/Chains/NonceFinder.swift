@@ -11,21 +11,25 @@ struct NonceFinder {
     private static let mostBlocks: Int64 = 4096
 
     private let address: String
-    private let first: Int64
+    /// The block before those that it searches.
+    let first: Int64
     private let last: Int64
     private let states: EVMStates
     /// By their nonces; nil until the blocks have been read.
     private var sent: [Int64: Int64]?
 
-    init(address: String, after first: Int64, through last: Int64, scope: ChainScope, call: @escaping EVMHistory.Call) {
+    /// It searches the blocks of the address's period that the node still has.
+    init(address: String, in history: ChainHistory, scope: ChainScope, call: @escaping EVMHistory.Call) {
+        let coin = Holding.coin(of: address)
         self.address = address
-        self.first = first
-        self.last = last
+        first = (history.gaps.lost[coin] ?? history.opening.position(of: coin)).number
+        last = history.closing.block.number
         states = EVMStates(scope: scope, call: call)
     }
 
-    mutating func block(using nonce: Int64) async throws -> Int64 {
-        if let known = sent?[nonce] { return known }
+    /// A nonce from before those blocks gives the first of them, or nil. An authorization's nonce can give nil too.
+    mutating func block(using nonce: Int64) async throws -> Int64? {
+        if let sent { return sent[nonce] }
         do {
             var (early, late) = (first, last)
             while late - early > 1 {
@@ -33,11 +37,10 @@ struct NonceFinder {
                 if try await states.nonce(of: address, at: middle) > nonce { late = middle } else { early = middle }
             }
             return late
-        } catch let failure as ChainReader.Failure where failure.lacksState && sent == nil {
+        } catch let failure as ChainReader.Failure where failure.lacksState {
             guard last - first <= Self.mostBlocks else { throw failure }
             sent = try await transactionsInBlocks()
-            guard let found = sent?[nonce] else { throw failure }
-            return found
+            return sent?[nonce]
         }
     }
 
