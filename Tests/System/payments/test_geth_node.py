@@ -46,6 +46,14 @@ def test_the_pool_refuses_in_the_words_of_geth(node, fields, text):
     assert (refused.value.code, str(refused.value)) == (-32000, text)
 
 
+def test_a_replacement_needs_the_funds_of_the_later_transactions_too(node):
+    send(node)
+    send(node, 1, value=ETHER - 2 * COST)
+    with pytest.raises(Refusal) as refused:
+        send(node, cap=4 * GWEI, tip=2 * GWEI)
+    assert str(refused.value) == f"{NO_FUNDS}: balance {ETHER}, queued cost {ETHER}, tx bumped {COST}, overshot {COST}"
+
+
 def test_a_tenth_more_of_both_prices_replaces_and_a_mined_nonce_is_too_low(node):
     send(node)
     second = send(node, cap=22 * GWEI // 10, tip=11 * GWEI // 10)

@@ -65,6 +65,14 @@ struct SandboxOutcomeTests {
         #expect(try client.call("eth_getTransactionByHash", [stuck]) == .null)
     }
 
+    @Test("a replacement needs the funds of the later transactions too")
+    func fundsOfLaterOnes() throws {
+        let half: UInt64 = 500_000_000_000_000_000
+        try client.send(client.signed(to: .stuck))
+        try client.send(client.signed(half, .eth, nonce: 1))
+        #expect(try client.send(client.signed(half, .eth, percent: 110)).hasPrefix("insufficient funds"))
+    }
+
     @Test("a reorg waits until every receipt was read, pays once, and spares other payments")
     func reorg() throws {
         let hashes = try (0...1).map { try client.send(client.signed(to: .reorg, nonce: $0)) }

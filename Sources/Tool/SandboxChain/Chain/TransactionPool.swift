@@ -67,8 +67,11 @@ struct TransactionPool {
         }
     }
 
+    /// The balance must also cover the sender's other transactions, except those behind a gap.
     private func requireFunds(for new: VerifiedTransaction, in account: AccountState) throws(NodeError) {
-        let queued = transactions(of: new.sender).filter { $0.nonce < new.nonce }.reduce(Amount.zero) { $0 + $1.cost }
+        let gap = nextNonce(of: new.sender, from: account.nonce)
+        let others = transactions(of: new.sender).filter { $0.nonce < gap && $0.nonce != new.nonce }
+        let queued = others.reduce(Amount.zero) { $0 + $1.cost }
         let overshot = (queued + new.cost).reduced(by: account.eth)
         guard overshot != .zero else { return }
         let earlier = queued == .zero ? "" : "queued cost \(queued), "

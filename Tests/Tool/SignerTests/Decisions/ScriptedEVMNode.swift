@@ -68,12 +68,12 @@ final class ScriptedEVMNode: EVMNode {
     func balance(
         of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
     ) throws(SignerError) -> Amount? {
-        let funds = try honest.balance(of: address, at: block).low
+        _ = try honest.view()
         var blocks = honest.chain.blocks[...]
         if case .number(let number) = block { blocks = blocks.prefix(Int(number) + 1) }
         let transfers = blocks.flatMap(\.transactions).filter { $0.isToken && $0.result == .paid }
         let moved = transfers.reduce(0) { $0 + $1.amount }
-        return Amount(address == SimulatedEVM.address ? funds - moved : moved)
+        return Amount(address == SimulatedEVM.address ? SimulatedNode.tokens - moved : moved)
     }
 
     func estimateGas(of transaction: EthereumTransaction, from sender: EthereumAddress) throws(SignerError) -> Amount {

@@ -32,6 +32,8 @@ struct ChainTransaction {
     var nonce: Int64 = 0
     var price = UInt64.max
     var tip = UInt64.max
+    /// It uses all of it. Zero if its fee doesn't count.
+    var gas: UInt64 = 0
     /// nil on a chain with nonces.
     var expiry: Expiry?
     /// The accounts by which a node finds it.
@@ -45,6 +47,13 @@ struct ChainTransaction {
         case height(Int64)
         /// The parent of its block must be earlier.
         case time(Int64)
+    }
+
+    /// The coins that a pool requires for it.
+    var highestCost: UInt64 { (isToken ? 0 : amount) + gas * price }
+
+    func cost(atBaseFee baseFee: UInt64) -> UInt64 {
+        highestCost - gas * (price - min(price, baseFee + min(tip, .max - baseFee)))
     }
 
     func canFollow(_ parent: SimulatedChain.Block) -> Bool { canFollow(parent.number, at: parent.time) }
@@ -69,6 +78,8 @@ final class SimulatedChain {
         let transactions: [ChainTransaction]
         /// Of the account's transactions, after this block.
         let count: Int64
+        /// The coins that they have cost, with their fees.
+        var spent: UInt64 = 0
     }
 
     private(set) var blocks = [Block(number: 0, hash: [0], time: 0, baseFee: 10, transactions: [], count: 0)]
@@ -83,6 +94,8 @@ final class SimulatedChain {
     private(set) var signed: [TransactionID: ChainTransaction] = [:]
     private(set) var signedByKey: [[UInt8]: [TransactionID]] = [:]
     var pool: [Int64: ChainTransaction] = [:]
+    /// All the coins that the account has ever received.
+    var coins: UInt64 = 1 << 62
     var baseFee: UInt64 = 10
     /// What nodes suggest, and the least that they accept.
     var tip = (suggested: UInt64(1), least: UInt64(0))
@@ -92,6 +105,18 @@ final class SimulatedChain {
 
     var head: Block { blocks[blocks.count - 1] }
 
+    func balance(after block: Block) -> UInt64 { coins - min(coins, block.spent) }
+
+    /// As in geth, the balance must cover a transaction and all others that aren't behind a gap.
+    func hasFunds(for new: ChainTransaction) -> Bool {
+        var (nonce, needed) = (head.count, new.highestCost)
+        while let pending = pool[nonce] {
+            if nonce != new.nonce { needed += pending.highestCost }
+            nonce += 1
+        }
+        return needed <= balance(after: head)
+    }
+
     func noteSignature(of transaction: ChainTransaction) {
         guard signed.updateValue(transaction, forKey: transaction.id) == nil else { return }
         for key in transaction.keys { signedByKey[key, default: []].append(transaction.id) }
@@ -100,9 +125,11 @@ final class SimulatedChain {
     /// - Parameter direct: transactions that reach the block without the pool, as those of a hostile gateway do.
     func mine(atMost limit: Int, direct: [ChainTransaction] = []) {
         var (count, included) = (head.count, [ChainTransaction]())
+        var left = balance(after: head)
         while included.count < limit, let next = direct.first(where: { $0.nonce == count }) ?? pool[count],
-            next.price >= baseFee
+            next.price >= baseFee, next.highestCost <= left
         {
+            left -= next.cost(atBaseFee: baseFee)
             included.append(next)
             pool[count] = nil
             count += 1
@@ -130,7 +157,8 @@ final class SimulatedChain {
         blocks.append(
             Block(
                 number: head.number + 1, hash: Amount(serial).bytes, time: time, baseFee: baseFee,
-                transactions: transactions, count: head.count + Int64(transactions.count)))
+                transactions: transactions, count: head.count + Int64(transactions.count),
+                spent: transactions.reduce(head.spent) { $0 + $1.cost(atBaseFee: baseFee) }))
     }
 
     func finalize(_ number: Int64) {

@@ -45,7 +45,7 @@ enum SimulatedEVM: SimulatedWorld {
         return ChainTransaction(
             id: SHA256.digest(unsigned.encoded()), amount: (transaction.tokenTransfer?.amount ?? unsigned.value).low,
             isToken: transaction.tokenTransfer != nil, nonce: Int64(unsigned.nonce.low), price: unsigned.price.low,
-            tip: unsigned.priorityFee.low)
+            tip: unsigned.priorityFee.low, gas: unsigned.gas.low)
     }
 
     static func quote(_ request: EVMQuoteRequest, at node: SimulatedNode) async throws(SignerError) -> EVMQuote {
@@ -82,7 +82,8 @@ extension SimulatedNode: EVMNode {
     private static let lowTip = error("transaction gas price below minimum")
     private static let full = error("txpool is full")
     private static let timeout = error("request timed out")
-    private static let funds = Amount(1 << 62)
+    private static let noFunds = error("insufficient funds for gas * price + value")
+    static let tokens: UInt64 = 1 << 62
 
     private func block(_ tag: BlockTag, in blocks: ArraySlice<SimulatedChain.Block>) -> SimulatedChain.Block? {
         switch tag {
@@ -109,15 +110,16 @@ extension SimulatedNode: EVMNode {
         return count
     }
 
-    func balance(of address: EthereumAddress, at block: BlockTag) throws(SignerError) -> Amount {
-        _ = try view()
-        return Self.funds
+    func balance(of address: EthereumAddress, at tag: BlockTag) throws(SignerError) -> Amount {
+        let blocks = try view().blocks
+        return Amount(chain.balance(after: block(tag, in: blocks) ?? blocks[blocks.count - 1]))
     }
 
     func balance(
         of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
     ) throws(SignerError) -> Amount? {
-        try balance(of: address, at: block)
+        _ = try view()
+        return Amount(Self.tokens)
     }
 
     func hasCode(_ address: EthereumAddress, at block: BlockTag) -> Bool { true }
@@ -178,8 +180,9 @@ extension SimulatedNode: EVMNode {
         if let refusal = faults.refusal { throw Self.error(refusal) }
         guard transaction.nonce >= chain.head.count else { throw Self.nonceTooLow }
         guard transaction.tip >= chain.tip.least else { throw Self.lowTip }
+        guard chain.pool[transaction.nonce]?.id != transaction.id else { throw Self.known }
+        guard chain.hasFunds(for: transaction) else { throw Self.noFunds }
         if let pooled = chain.pool[transaction.nonce] {
-            guard pooled.id != transaction.id else { throw Self.known }
             guard transaction.price * 10 >= pooled.price * 11 else { throw Self.underpriced }
         } else if transaction.nonce - chain.head.count >= faults.poolSize {
             throw Self.full
