@@ -70,6 +70,20 @@ def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, paye
     assert payer.node.mined()[0].cap == 96 * GWEI and office.waiting() == []
 
 
+def test_a_small_wallet_gets_ten_payments_mined_after_a_spike_and_reports_a_shortage(payer):
+    payer.start(*QUICK).mint()
+    payer.node.tip = GWEI // 10
+    payer.node.set_balance(payer.address, 41 * 10**14)
+    names = [f"row {number}" for number in range(10)]
+    assert {payer.order(name, "5 USD")["state"] for name in names} == {"sent"}
+    set_base_fee(payer, 100)
+    explains(payer, names[0], "Fund that address")
+    assert payer.payment(names[0])["state"] == "stuck" and len(payer.gateway.signed) == 10
+    set_base_fee(payer, 5)
+    mined(payer, *names)
+    assert payer.dollars(ANN) == 50 * DOLLAR
+
+
 def test_a_token_is_paid_under_amsterdam_although_its_recipient_empties_itself(payer):
     payer.start().mint()
     payer.order("first", "5 USD")

@@ -96,6 +96,8 @@ extension EVMFamily {
     ) throws(SignerError) -> Draft<Self> {
         let offset = book.offset(for: order, after: earlier, in: nonce)
         var unsigned = priced(order.transfer, at: nonce, offset: offset, quote, book)
+        let lowest = lowestPrices(for: order, like: unsigned, at: nonce, quote, book)
+        if let lowest, let funds = Funds(at: nonce, quote, book) { unsigned = funds.fitting(unsigned, atLeast: lowest) }
         if order.continues, sentTransactions(in: nonce, book).isEmpty {
             unsigned = fittingFirstPrice(unsigned, of: order, after: earlier, quote)
         }
@@ -108,13 +110,24 @@ extension EVMFamily {
         let transaction = EVMTransaction(unsigned, sidecar: order.transfer.sidecar)
         // Once it is signed, a payment with an id keeps its nonce. So one that no node would take is refused before.
         if order.id != nil {
-            try Self.requireEnoughGas(unsigned)
-            try requireFunds(for: transaction, at: nonce, quote.reading, book)
+            try Self.requireEnoughGas(unsigned, quote)
+            try requireFunds(for: transaction, at: nonce, lowest: lowest, quote, book)
         }
         return Draft(
             slot: nonce, transaction: transaction, isCancellation: false,
             maxFee: approvedFee(for: transaction, of: order, after: earlier, quote),
             lacksRoomToRise: lacksRoomToRise(unsigned, at: nonce, of: order, after: earlier, quote, book))
+    }
+
+    /// nil unless the signer manages the order's price.
+    private func lowestPrices(
+        for order: Order<Self>, like transaction: EthereumTransaction, at nonce: Slot, _ quote: EVMQuote,
+        _ book: Book<Self>
+    ) -> Prices? {
+        guard order.continues, !order.transfer.hasPrice, !order.transfer.hasTip else { return nil }
+        let current = quote.reading.market.currentPrices(forType: transaction.type)
+        let rivals = sentTransactions(in: nonce, book)
+        return rivals.isEmpty ? current : Prices(outbidding: rivals).raised(to: current)
     }
 
     /// - Parameter offset: added to the gas or the price that the client has left open, only to change the bytes.
@@ -128,10 +141,7 @@ extension EVMFamily {
             transaction.price = transaction.price + Amount(offset)
         }
         let rivals = sentTransactions(in: nonce, book)
-        guard !transfer.hasPrice, !transfer.hasTip else { return transaction }
-        guard !rivals.isEmpty else {
-            return quote.coinsForGas.map { transaction.fitted(to: $0, in: quote.reading.market) } ?? transaction
-        }
+        guard !transfer.hasPrice, !transfer.hasTip, !rivals.isEmpty else { return transaction }
         return transaction.with(Prices(outbidding: rivals).raised(to: Prices(transaction)))
     }
 
@@ -158,46 +168,12 @@ extension EVMFamily {
         return limit != nil && transaction.unsigned.canBeFlexible ? limit : nil
     }
 
-    private static func requireEnoughGas(_ transaction: EthereumTransaction) throws(SignerError) {
-        let least = Gas.least(for: transaction)
+    /// A node's estimate is always enough, because forks lower the intrinsic gas.
+    private static func requireEnoughGas(_ transaction: EthereumTransaction, _ quote: EVMQuote) throws(SignerError) {
+        let usual = Gas.least(for: transaction)
+        let least = min(usual, quote.gasEstimate?.own ?? usual)
         guard transaction.gas < least else { return }
         throw SignerError(RequestError(.outOfRange, "transaction.gas", "must be at least \(least)"))
-    }
-
-    /// Counts the payments that were not mined yet in the block of the balances.
-    func requireFunds(
-        for transaction: EVMTransaction, at nonce: Slot, _ reading: AccountReading, _ book: Book<Self>
-    ) throws(SignerError) {
-        let token = transaction.tokenTransfer?.token
-        var (coins, fees, tokens) = (Amount.zero, Amount.zero, Amount.zero)
-        for earlier in book.newestTransactions(in: reading.minedCount..<max(nonce, reading.minedCount)) {
-            coins = earlier.unsigned.value + coins
-            fees = earlier.highestFee + fees
-            if let transfer = earlier.tokenTransfer, transfer.token == token { tokens = transfer.amount + tokens }
-        }
-        if let transfer = transaction.tokenTransfer, let balance = reading.balances[token],
-            balance < tokens + transfer.amount
-        {
-            throw shortage(
-                "\(balance) units of the token \(transfer.token)", needs: transfer.amount.description.withThousands,
-                inFlight: tokens, mayPass: false)
-        }
-        let cost = transaction.unsigned.value + transaction.highestFee
-        guard let balance = reading.balances[nil], balance < cost + coins + fees else { return }
-        // The earlier payments will cost less than their highest fees.
-        throw shortage(
-            "\(balance) wei", needs: "up to \(cost.description.withThousands) wei including the fee",
-            inFlight: coins + fees, mayPass: balance >= cost + coins)
-    }
-
-    private func shortage(_ balance: String, needs: String, inFlight: Amount, mayPass: Bool) -> SignerError {
-        let pending = inFlight.description.withThousands
-        let earlier = inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(pending) of that."
-        // Libraries know this error by its first words.
-        return SignerError(
-            .insufficientFunds,
-            "insufficient funds: \(address) has \(balance.withThousands), but this payment needs \(needs).\(earlier)",
-            hint: "fund that address, then send the payment again with the same ID", mayPass: mayPass)
     }
 
     // MARK: Replacements
@@ -228,13 +204,23 @@ extension EVMFamily {
         let isRejected = payment.refusal?.reason == Reason.rejected.rawValue
         if isRejected, payment.attempts.last?.transaction?.unsigned.effect == newest.effect { return nil }
         let market = quote.reading.market.prices(forType: newest.type)
+        let isBelowMarket = newest.isBelow(quote.reading.market)
+        let figures = newest.comparison(with: quote.reading.market)
         let needsMoreGas = quote.gasEstimate.map { $0.own > newest.gas } ?? false
         guard nonce <= quote.reading.minedCount || needsMoreGas || !Prices(newest).covers(market) else { return nil }
         if needsMoreGas, let estimate = quote.gasEstimate { newest.gas = estimate.limit(for: newest) }
         let wanted = least.raised(to: market).capped(at: maxFee.wei, for: newest.gas)
         guard wanted.covers(least) else { throw .feeLimitReached }
-        var draft = replacement(EVMTransaction(newest.with(wanted)), of: payment, at: nonce)
-        if wanted != least { draft.fallbacks = [EVMTransaction(newest.with(least))] }
+        var raised = newest.with(wanted)
+        if let funds = Funds(at: nonce, quote, book) {
+            raised = funds.fitting(raised, atLeast: least)
+            guard funds.covers(raised) else {
+                if isBelowMarket { throw shortage(raisingTo: raised, funds, after: figures) }
+                return nil
+            }
+        }
+        var draft = replacement(EVMTransaction(raised), of: payment, at: nonce)
+        if Prices(raised) != least { draft.fallbacks = [EVMTransaction(newest.with(least))] }
         return draft
     }
 
@@ -257,12 +243,17 @@ extension EVMFamily {
         // To cancel twice does nothing, unless prices have risen.
         if newest.cancels(for: address), Prices(newest).covers(Prices(priced)) { return nil }
         var prices = least.raised(to: Prices(priced))
+        let lowest = least.raised(to: quote.reading.market.currentPrices(forType: priced.type))
         // A fitted price has left room for this, but not for the usual margin.
-        if let room = quote.feeLimitOfRule.map({ prices.capped(at: $0, for: priced.gas) }), room.covers(least),
-            room.covers(quote.reading.market.currentPrices(forType: priced.type))
-        {
+        if let room = quote.feeLimitOfRule.map({ prices.capped(at: $0, for: priced.gas) }), room.covers(lowest) {
             prices = room
         }
-        return replacement(EVMTransaction(priced.with(prices)), of: payment, at: nonce)
+        var fitted = priced.with(prices)
+        if let funds = Funds(at: nonce, quote, book) {
+            fitted = funds.fitting(fitted, atLeast: lowest)
+            // It can't wait for earlier payments, because its own could be mined with them.
+            if !funds.covers(fitted) { fitted = priced.with(lowest) }
+        }
+        return replacement(EVMTransaction(fitted), of: payment, at: nonce)
     }
 }

@@ -108,6 +108,9 @@ package struct EVMFamily: ChainFamily {
             request.fitting = order.continues ? .first : nil
             if order.id != nil {
                 request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
+                // Only the node knows whether its chain accepts so little gas.
+                let template = order.transfer.template
+                if order.transfer.hasGas, template.gas < Gas.least(for: template) { request.estimate = .optional }
             }
             mayShare =
                 order.transfer.nonce == nil && earlier?.permittedSlots ?? .any == .any
@@ -118,6 +121,7 @@ package struct EVMFamily: ChainFamily {
             request.pricing = sentTransactions(in: slot, book).last
             // A rollup's data fee is part of the gas, and can have risen.
             request.estimate = .optional
+            request.assets = [nil]
             mayShare = true
         case .reprice(let payment, let slot, _):
             request.pricing = sentTransactions(in: slot, book).last
@@ -129,6 +133,7 @@ package struct EVMFamily: ChainFamily {
             request.pricing = cancellation?.template
             request.fitting = payment.followsPrices ? .replacement : nil
             request.estimate = .required
+            request.assets = [nil]
         case nil: break
         }
         if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool,
@@ -171,7 +176,7 @@ package struct EVMFamily: ChainFamily {
     private func seemsShort(for template: EthereumTransaction, at nonce: Slot, in book: Book<Self>) -> Bool {
         guard let newestReading else { return false }
         return ([EVMTransaction(template)] + book.newestTransactions(in: nonce - 1..<nonce)).contains {
-            (try? requireFunds(for: $0, at: nonce, newestReading, book)) == nil
+            (try? requireFunds(for: $0, at: nonce, EVMQuote(reading: newestReading), book)) == nil
         }
     }
 

@@ -79,8 +79,27 @@ package struct EVMQuote: Sendable {
     package var feeLimitOfRule: Amount?
     /// The same for the rule under which people would approve it.
     package var feeLimitOfApprovals: Amount?
-    /// What a deposit wallet can spend on gas; nil if the prices don't depend on the balance.
-    package var coinsForGas: Amount?
+    /// What a rollup charges beside gas; zero also if the price doesn't depend on it.
+    package var rollupFee = Amount.zero
+    /// Whether the address is a deposit's, which makes no other payments.
+    package var isDeposit = false
+
+    /// The transaction of a request, with its gas and the usual prices.
+    package func sample(for request: EVMQuoteRequest) -> EthereumTransaction? {
+        guard let template = request.pricing else { return nil }
+        var sample = template.with(reading.market.prices(forType: template.type))
+        sample.gas = gasEstimate?.limit(for: sample) ?? sample.gas
+        return sample
+    }
+
+    /// Whether the price may be lowered to the balance. Asking for a rollup's fee takes more calls.
+    package func needsRollupFee(for request: EVMQuoteRequest) -> Bool {
+        guard let balance = reading.balances[nil], let offered = request.pricing, let usual = sample(for: request)
+        else { return false }
+        // Only a transaction that was sent, or whose client has chosen its price, has one already.
+        guard offered.price == .zero else { return request.estimate == .optional && offered.isBelow(reading.market) }
+        return request.fitting != nil && (isDeposit || balance < usual.value + usual.highestFee.times(2))
+    }
 }
 
 extension EVMNode {

@@ -37,9 +37,8 @@ extension EVMFamily {
         _ quote: EVMQuote, _ book: Book<Self>
     ) -> Bool {
         // A deposit address makes no other payments, and those behind a used nonce are waiting already.
-        let isDeposit = quote.coinsForGas != nil
         let isAwaited = !book.occupants(of: nonce).isEmpty || book.isTaken(nonce + 1)
-        guard order.continues, !isDeposit, !isAwaited else { return false }
+        guard order.continues, !quote.isDeposit, !isAwaited else { return false }
         let isApproved = order.requiresApprovals(after: earlier)
         let ofRule = quote.feeLimit(permitting: transaction, withApprovals: isApproved)
         guard FeeBounds(ofRule: ofRule, own: settings.maxFee?.wei).leavesRoom(above: transaction) else { return true }

@@ -58,7 +58,7 @@ package struct FeeMarket: Sendable {
     }
 
     /// The lowest prices that the node expects to be mined now.
-    func currentPrices(forType type: UInt8) -> Prices {
+    package func currentPrices(forType type: UInt8) -> Prices {
         guard type >= 2, let baseFee else { return prices(forType: type) }
         return Prices(most: baseFee + tip, tip: tip)
     }
@@ -101,7 +101,7 @@ package enum Gas {
         }
     }
 
-    /// The least that a node accepts: the intrinsic gas, or the floor of EIP-7623 if that is higher.
+    /// The least that a node accepts before Amsterdam: the intrinsic gas, or the floor of EIP-7623 if that is higher.
     static func least(for transaction: EthereumTransaction) -> Amount {
         let tokens = transaction.data.reduce(0) { $0 + ($1 == 0 ? 1 : 4) }
         var intrinsic = 4 * tokens + transaction.accessList.reduce(0) { $0 + 2400 + 1900 * $1.keys.count }
@@ -120,10 +120,10 @@ extension EthereumTransaction {
         return priced
     }
 
-    /// With prices at which its gas costs at most these coins, as far as the market allows.
-    package func fitted(to coins: Amount, in market: FeeMarket) -> EthereumTransaction {
+    /// With prices at which its gas costs at most these coins, but not below a floor.
+    package func fitted(to coins: Amount, atLeast floor: Prices) -> EthereumTransaction {
         guard highestFee > coins else { return self }
-        return with(Prices(self).capped(at: coins, for: gas).raised(to: market.leastPrices(forType: type)))
+        return with(Prices(self).capped(at: coins, for: gas).raised(to: floor))
     }
 
     /// The most that its gas can cost, without blobs and a rollup's data fee.

@@ -51,16 +51,19 @@ extension Amount {
 }
 
 /// What to do about the price of a transaction that isn't mined.
-enum Repricing: Equatable {
+enum Repricing {
     case keep
     case replace(EthereumTransaction)
     /// The price is too low, and no better one is within the limits.
     case blocked
+    /// The limits permit a better price, but the funds don't cover it.
+    case unfunded(EthereumTransaction, Funds)
 
     /// - Parameters:
     ///   - sent: those with its nonce. The newest is last.
     ///   - isRefused: whether the node has refused the newest one for its price or its gas.
-    init(after sent: [EthereumTransaction], isRefused: Bool, quote: EVMQuote, within bounds: FeeBounds) {
+    init(after sent: [EthereumTransaction], isRefused: Bool, quote: EVMQuote, within bounds: FeeBounds, _ funds: Funds?)
+    {
         let market = quote.reading.market
         guard var next = sent.last, isRefused || next.isBelow(market) else {
             self = .keep
@@ -68,26 +71,26 @@ enum Repricing: Equatable {
         }
         let (offered, current) = (Prices(next), market.currentPrices(forType: next.type))
         if let estimate = quote.gasEstimate, estimate.own > next.gas { next.gas = estimate.limit(for: next) }
-        let limit = [bounds.highestFee(of: next), quote.coins(forFeeOf: next)].compactMap(\.self).min()
+        let limit = bounds.highestFee(of: next)
         func bounded(_ prices: Prices) -> Prices { limit.map { prices.capped(at: $0, for: next.gas) } ?? prices }
         let (usual, least) = (market.prices(forType: next.type), Prices(outbidding: sent))
-        if case let higher = bounded(least.raised(to: usual)), higher.covers(least), higher.covers(current) {
-            self = .replace(next.with(higher))
-        } else if case let fresh = bounded(usual), isRefused, fresh.covers(current),
-            !offered.covers(current) || next.gas != sent.last?.gas,
-            !sent.contains(next.with(fresh))
-        {
+        var choices = [(prices: bounded(least.raised(to: usual)), floor: least.raised(to: current))]
+        if isRefused, !offered.covers(current) || next.gas != sent.last?.gas {
             // No pool has a refused transaction, so there is nothing to outbid.
-            self = .replace(next.with(fresh))
-        } else {
-            self = .blocked
+            choices.append((prices: bounded(usual), floor: current))
         }
-    }
-}
-
-extension EVMQuote {
-    fileprivate func coins(forFeeOf transaction: EthereumTransaction) -> Amount? {
-        coinsForGas ?? reading.balances[nil]?.reduced(by: transaction.value)
+        var result = Repricing.blocked
+        for (prices, floor) in choices where prices.covers(floor) {
+            let candidate = funds?.fitting(next.with(prices), atLeast: floor) ?? next.with(prices)
+            guard !sent.contains(candidate) else { continue }
+            if let funds, !funds.covers(candidate) {
+                result = .unfunded(candidate, funds)
+            } else {
+                result = .replace(candidate)
+                break
+            }
+        }
+        self = result
     }
 }
 
@@ -95,6 +98,13 @@ extension EthereumTransaction {
     /// Whether it offers less than the node's current price.
     func isBelow(_ market: FeeMarket) -> Bool {
         Prices(self).effective(in: market) < market.currentPrices(forType: type).most
+    }
+
+    /// A sentence with its price and the node's.
+    func comparison(with market: FeeMarket) -> String {
+        func gwei(_ price: Amount) -> String { "\(price.text(decimals: 9)) gwei" }
+        return "The transaction offers \(gwei(Prices(self).effective(in: market))), and the node's price is "
+            + "\(gwei(market.currentPrices(forType: type).most))."
     }
 }
 
@@ -110,22 +120,18 @@ extension EVMFamily {
         let sent = sentTransactions(in: nonce, book)
         guard let newest = sent.last else { return nil }
         let market = quote.reading.market
-        func gwei(_ price: Amount) -> String { "\(price.text(decimals: 9)) gwei" }
-        let figures =
-            "The transaction offers \(gwei(Prices(newest).effective(in: market))), and the node's price is "
-            + "\(gwei(market.currentPrices(forType: newest.type).most))."
+        let figures = newest.comparison(with: market)
         guard payment.followsPrices, newest.effect == payment.effect else {
             guard newest.isBelow(market) else { return nil }
             throw .lowPrice(figures)
         }
         let (bounds, limit) = raiseBounds(of: payment, above: newest, quote)
-        switch Repricing(after: sent, isRefused: isRefused, quote: quote, within: bounds) {
+        let funds = Funds(at: nonce, quote, book)
+        switch Repricing(after: sent, isRefused: isRefused, quote: quote, within: bounds, funds) {
         case .keep: return nil
         case .replace(let next): return Draft(slot: nonce, transaction: EVMTransaction(next), isCancellation: false)
-        case .blocked:
-            let isShort = quote.coins(forFeeOf: newest).map { $0 < bounds.highestFee(of: newest) ?? $0 } ?? false
-            let cause = isShort ? "the balance of \(address)" : limit
-            throw .lowPrice("\(figures) A higher price would exceed \(cause).")
+        case .blocked: throw .lowPrice("\(figures) A higher price would exceed \(limit).")
+        case .unfunded(let next, let funds): throw shortage(raisingTo: next, funds, after: figures)
         }
     }
 

@@ -78,10 +78,10 @@ package struct Book<Chain: ChainTypes>: Sendable {
     /// Of the sent ones in a watched slot.
     func newestTransaction(in slot: Slot) -> Chain.Transaction? { newestTransactions[slot] }
 
-    /// The last one that was sent in each watched slot, in any order. A client can make the range very long.
+    /// The last one that was sent in each watched slot, in their order. A client can make the range very long.
     func newestTransactions(in slots: Range<Slot>) -> [Chain.Transaction] {
         guard slots.count > newestTransactions.count else { return slots.compactMap { newestTransactions[$0] } }
-        return newestTransactions.filter { slots.contains($0.key) }.map(\.value)
+        return newestTransactions.filter { slots.contains($0.key) }.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// Whether the signer has sent a transaction in the slot, or knows one that is mined there.

@@ -14,6 +14,16 @@ struct Broadcaster: Sendable {
         let onlyIfDropped: Bool
         /// How many newer transactions of the payment the node has just refused.
         var fallbacks = 0
+        /// The reply to the newest one, if the node has refused that.
+        var refusal: Delivery?
+
+        /// A node that has an earlier transaction still refuses the newest one, and people must learn why.
+        func outcome(after delivery: Delivery) -> Delivery {
+            switch delivery {
+            case .accepted, .alreadyKnown, .refused: refusal ?? delivery
+            case .slotUsed, .poolFull, .unclear: delivery
+            }
+        }
     }
 
     /// Why a transaction is not mined.
@@ -36,7 +46,7 @@ struct Broadcaster: Sendable {
         var bumpedAtHead: Int64?
         var feeLimit: String?
         /// Why its price is too low and stays so. It can still be mined once prices fall.
-        var lowPrice: String?
+        var lowPrice: (sentence: String, lacksFunds: Bool)?
         var hasNewSignature = false
     }
 
@@ -77,8 +87,13 @@ struct Broadcaster: Sendable {
         return error.isOfReplacement
     }
 
+    /// Whether the signer has found that it can't raise a price that is too low.
+    func keepsLowPrice(in slot: Slot) -> Bool { entries[slot]?.lowPrice != nil }
+
     /// nil if nothing is known.
-    func trouble(in slot: Slot) -> Trouble? {
+    ///
+    /// - Parameter remedy: a sentence that says why the node's refusal needs no person.
+    func trouble(in slot: Slot, remedy: String? = nil) -> Trouble? {
         let entry = entries[slot]
         guard entry?.delivery != nil || isFrozen else { return nil }
         var trouble = Trouble()
@@ -97,11 +112,15 @@ struct Broadcaster: Sendable {
         case .refused(let error, _):
             trouble.sentences.append(error.sentence)
             trouble.nodeCause = error.nodeRejection
-            trouble.needsAttention = true
+            if let remedy { trouble.sentences.append(remedy) } else { trouble.needsAttention = true }
         }
         if let lowPrice = entry?.lowPrice {
-            trouble.sentences.append(lowPrice)
+            trouble.sentences.append(lowPrice.sentence)
             trouble.isUnderpriced = true
+            if lowPrice.lacksFunds {
+                trouble.nodeCause = .insufficientFunds
+                trouble.needsAttention = true
+            }
         }
         if let feeLimit = entry?.feeLimit {
             trouble.sentences.append(feeLimit)
@@ -221,7 +240,9 @@ struct Broadcaster: Sendable {
         entries[slot]?.bumpAt = now.adding(pause)
     }
 
-    mutating func noteLowPrice(_ sentence: String?, in slot: Slot) { entries[slot]?.lowPrice = sentence }
+    mutating func noteLowPrice(_ sentence: String?, lacksFunds: Bool = false, in slot: Slot) {
+        entries[slot]?.lowPrice = sentence.map { (sentence: $0, lacksFunds: lacksFunds) }
+    }
 
     mutating func noteFeeLimit(_ sentence: String, in slot: Slot) { entries[slot]?.feeLimit = sentence }
 }

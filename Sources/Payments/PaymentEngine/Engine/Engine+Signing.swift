@@ -158,7 +158,7 @@ extension Engine {
             broadcaster.noteFeeLimit(error.sentence, in: slot)
             describeDelay(in: slot)
         case (.bump(_, let slot), _) where error.circumstance == .lowPrice:
-            broadcaster.noteLowPrice(error.sentence, in: slot)
+            broadcaster.noteLowPrice(error.sentence, lacksFunds: error.lacksFunds, in: slot)
             describeDelay(in: slot)
         case (.pay(let order, _), _):
             guard let payment = activePayment else { return endUnsigned(order, after: error) }

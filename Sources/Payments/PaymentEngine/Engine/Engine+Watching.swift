@@ -169,9 +169,10 @@ extension Engine {
         if case .accepted = delivery { watch.noteActivity(at: now) }
         item.fallbacks += 1
         if case .refused = delivery, occupant(for: item) != nil {
+            item.refusal = item.refusal ?? delivery
             broadcaster.tryNext(item)
         } else if book.unmined.contains(item.slot) {
-            broadcaster.recordRebroadcast(delivery, in: item.slot, at: now, settings)
+            broadcaster.recordRebroadcast(item.outcome(after: delivery), in: item.slot, at: now, settings)
             describeDelay(in: item.slot)
         }
         rebroadcastNext()

@@ -131,7 +131,7 @@ package struct Sending: Equatable, Sendable {
     package var isStuck = false
     /// Why it is not mined yet, if that is known.
     package var problem: String?
-    /// Set if a node refuses its transaction for a known cause.
+    /// Set if a node refuses its transaction for a known cause, or would refuse a raise for lack of funds.
     package var nodeCause: NodeRejection?
     /// Why its last bump or cancellation is not signed.
     package var replacement: Refusal?

@@ -49,7 +49,8 @@ extension EVMService {
         }
         return FeeSample(
             limit: sample.gas, price: sample.price,
-            highestFee: mostGas.map { sample.price.times($0.limit(for: sample).low) })
+            highestFee: mostGas.map { sample.price.times($0.limit(for: sample).low) },
+            lowestPrice: market.currentPrices(forType: sample.type).most)
     }
 
     /// A node estimates gas without a price, so it doesn't notice that the fee is missing.
@@ -70,7 +71,7 @@ extension EVMService {
             guard error.isOfNode else { throw error }
             return error
         }
-        guard coins < template.value + sample.price.times(estimate.limit(for: template).low) else { return nil }
+        guard coins < template.value + sample.lowestPrice.times(estimate.limit(for: template).low) else { return nil }
         return SignerError(
             .insufficientFunds, "insufficient funds: \(payer.address) can't cover this payment and its fee.",
             hint: "fund that address with the chain's coin")
@@ -111,7 +112,8 @@ extension EVMService {
         let least = usual.with(market.leastPrices(forType: usual.type))
         return FeeReserve(usual: usual.highestFee + rollupFee.highest, least: least.highestFee + rollupFee.current) {
             coins in
-            let sample = usual.fitted(to: coins.reduced(by: rollupFee.highest), in: market)
+            let lowest = market.currentPrices(forType: usual.type)
+            let sample = usual.fitted(to: coins.reduced(by: rollupFee.highest), atLeast: lowest)
             return FeeSample(limit: sample.gas, price: sample.price, highestFee: sample.highestFee)
         }
     }

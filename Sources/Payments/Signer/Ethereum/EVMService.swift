@@ -58,15 +58,13 @@ final class EVMService: ChainService {
         do {
             var quote = try await nodes.withFailover { node throws(SignerError) in
                 var quote = try await self.quote(request, at: node)
-                // A deposit offers no higher price than it can pay.
-                if payer.isDeposit {
-                    quote.coinsForGas = try await coinsForGas(after: quote, to: request, at: node)
+                quote.isDeposit = payer.isDeposit
+                if quote.needsRollupFee(for: request), let sample = quote.sample(for: request) {
+                    quote.rollupFee = try await node.rollupFee(of: sample, from: request.address).current
                 }
                 return quote
             }
-            if let fitting = request.fitting, var sample = request.pricing {
-                sample = sample.with(quote.reading.market.prices(forType: sample.type))
-                sample.gas = quote.gasEstimate?.limit(for: sample) ?? sample.gas
+            if let fitting = request.fitting, let sample = quote.sample(for: request) {
                 let limits = try await feeLimits(for: sample, from: payer, fitting)
                 quote.feeLimitOfRule = limits.ofRule
                 quote.feeLimitOfApprovals = limits.ofApprovals
@@ -88,23 +86,13 @@ final class EVMService: ChainService {
         }
         if quote.reading.pendingCount < request.finalCount { nodes.passOver(node) }
         if let balance = quote.reading.balances[nil], let transaction = request.pricing {
-            let price = quote.reading.market.prices(forType: transaction.type).most
-            let needed = price.times(max(quote.gasEstimate?.own ?? .zero, transaction.gas).low)
+            // The signer lowers a price that it manages, if the balance requires that.
+            let (market, type) = (quote.reading.market, transaction.type)
+            let prices = request.fitting == nil ? market.prices(forType: type) : market.currentPrices(forType: type)
+            let needed = prices.most.times(max(quote.gasEstimate?.own ?? .zero, transaction.gas).low)
             if balance < needed { note(balance, of: request.address, needed: needed) }
         }
         return quote
-    }
-
-    private func coinsForGas(
-        after quote: EVMQuote, to request: EVMQuoteRequest, at node: Node
-    ) async throws(SignerError) -> Amount? {
-        guard let balance = quote.reading.balances[nil], let template = request.pricing,
-            let estimate = quote.gasEstimate
-        else { return nil }
-        var sample = template.with(quote.reading.market.prices(forType: template.type))
-        sample.gas = estimate.limit(for: template)
-        let rollupFee = try await node.rollupFee(of: sample, from: request.address)
-        return balance.reduced(by: template.value + rollupFee.highest)
     }
 
     func send(_ broadcast: Broadcast<EVMFamily>, from payer: Payer) async -> BroadcastReply {

@@ -119,6 +119,8 @@ struct FeeSample: Sendable {
     var price = Amount.zero
     /// nil if the node expects the payment to fail, as it does when the balance is short.
     let highestFee: Amount?
+    /// On an EVM chain, how far the signer lowers ``price`` if the balance requires it.
+    var lowestPrice = Amount.zero
     /// On Tron, fees don't simply add up, because all payments draw on the account's energy and bandwidth.
     var tron: (transaction: TronTransaction, terms: TronChain.Terms)?
 
