@@ -41,7 +41,7 @@ extension Engine {
 
     private mutating func describeDelay(in slot: Slot, behind blocker: Blocker?) {
         guard book.unmined.contains(slot) else { return }
-        let trouble = broadcaster.trouble(in: slot)
+        let trouble = broadcaster.trouble(in: slot, remedy: remedy(forRefusalIn: slot))
         for key in Set(book.occupants(of: slot).map { $0.key }).sorted() {
             guard let payment = book[key], case .sending(let old) = payment.phase else { continue }
             let isOverdue = now.hasReached(payment.since.adding(settings.stuckAfter))
@@ -60,6 +60,18 @@ extension Engine {
             new.nodeCause = trouble?.nodeCause
             if new != old { book.update(key) { $0.phase = .sending(new) } }
         }
+    }
+
+    /// Why the node's refusal of a price passes without a person; nil if it may not.
+    private func remedy(forRefusalIn slot: Slot) -> String? {
+        guard broadcaster.isRefusedAsTooLow(slot), let newest = book.occupants(of: slot).last,
+            let payment = book[newest.key], !payment.isCancelRequested, !newest.attempt.isCancellation
+        else { return nil }
+        if isPooledByOtherJournal(slot) {
+            return "It has a transaction with this nonce that the audit log shows, so the signer is waiting for that."
+        }
+        guard payment.followsPrices, !broadcaster.keepsLowPrice(in: slot) else { return nil }
+        return "The signer will offer a higher price."
     }
 
     private mutating func describeQueue(behind blocker: Blocker?) {

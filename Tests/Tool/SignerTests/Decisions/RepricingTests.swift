@@ -50,6 +50,17 @@ struct RepricingTests {
         #expect(signer.mined.map(\.price) == [201 * gwei] && signer.gateway.signed.count == 2)
     }
 
+    @Test("a price that the node refuses makes a payment stuck only if it can't be raised", arguments: [false, true])
+    func refusedPrice(isBeyondRule: Bool) async throws {
+        let signer = try await signerWithRuleLimit()
+        signer.chain.tip.least = (isBeyondRule ? 3000 : 5) * gwei
+        #expect(try await signer.order("invoice").state == .sent)
+        signer.chain.tip.suggested = signer.chain.tip.least
+        signer.passBlocks(1)
+        try await signer.wait(seconds: 30)
+        #expect(signer.pooled.isEmpty == isBeyondRule && signer.states["invoice"]?.contains(.stuck) == isBeyondRule)
+    }
+
     @Test("a payment waits unsigned while the rule leaves no room to raise its price")
     func noRoomUnderRule() async throws {
         let signer = try await signerWithRuleLimit()

@@ -139,6 +139,25 @@ struct RivalTests {
         #expect(try await signer.settle() == [77, 1])
     }
 
+    @Test("a repeat is sent, and not stuck, while the pool has a raise of it that the journal has lost")
+    func lostRaise() async throws {
+        let signer = try await EVMSigner()
+        let raise = ChainTransaction(id: [7], amount: 1, isToken: false, price: 9 * gwei, tip: 3 * gwei)
+        let (transfer, effect) = SimulatedEVM.transfer(of: 1)
+        signer.chain.noteSignature(of: raise)
+        signer.chain.pool[0] = raise
+        try signer.recover(
+            LoggedSignature(
+                id: "invoice", note: nil, time: signer.now, slot: 0, transaction: raise.id, isCancellation: false,
+                effect: effect, transfer: transfer, summary: PaymentSummary()))
+        try await signer.order("invoice", of: 1)
+        try await signer.wait { !signer.rpc.offered.isEmpty }
+        try await signer.wait(seconds: 120)
+        #expect(try signer.payment("invoice").state == .sent && signer.pooled == [raise.id])
+        #expect(try await signer.settle() == [1])
+        #expect(try signer.payment("invoice").state == .mined && signer.states["invoice"]?.contains(.stuck) == false)
+    }
+
     @Test("the signer doesn't outbid it, however long no block comes", arguments: [false, true])
     func noOutbidding(bumps: Bool) async throws {
         let signer = try await EVMSigner(bumps: bumps, maxFee: "0.05 ETH")
