@@ -40,15 +40,17 @@ package struct KnownChain: Sendable {
         }
     }
 
-    /// The fees of Ethereum, which also serve for an EVM chain that is not in the table.
+    /// For an EVM chain that is not in the table.
     package static let usualFees = (each: "0.01", daily: "0.1")
+    /// Three times as much, because the Amsterdam fork nearly triples the gas limit of a token payment.
+    private static let ethereumFees = ("0.03", "0.3")
     private static let rollupFees = ("0.002", "0.02")
 
     // USDC is from Circle's list: github.com/circlefin/skills, plugins/circle/skills/use-usdc/SKILL.md at 26dc09ea.
     // USDT is from Tether's: github.com/tetherto/wdk-cli, wdk.tokens.json at f8794c96.
     private static let rows: [KnownChain?] = [
         KnownChain(
-            id: 1, coin: "ETH", fees: usualFees, usdc: "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48",
+            id: 1, coin: "ETH", fees: ethereumFees, usdc: "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48",
             usdt: "0xdAC17F958D2ee523a2206206994597C13D831ec7"),
         KnownChain(id: 10, coin: "ETH", fees: rollupFees, usdc: "0x0b2C639c533813f4Aa9D7837CAf62653d097Ff85"),
         KnownChain(id: 56, coin: "BNB", fees: ("0.005", "0.05")),
@@ -60,7 +62,7 @@ package struct KnownChain: Sendable {
             usdt: "0x9702230A8Ea53601f5cD2dc00fDBc13d4dF4A8c7"),
         KnownChain(id: 84532, coin: "ETH", fees: rollupFees, usdc: "0x036CbD53842c5426634e7929541eC2318f3dCF7e"),
         KnownChain(
-            id: 11_155_111, coin: "ETH", fees: usualFees, usdc: "0x1c7D4B196Cb0C7B01d743Fbc6116a902379C7238",
+            id: 11_155_111, coin: "ETH", fees: ethereumFees, usdc: "0x1c7D4B196Cb0C7B01d743Fbc6116a902379C7238",
             usdt: "0xd077A400968890Eacc75cdc901F0356c943e4fDb"),
         // The rent of a receiver's new token account, 0.00204 SOL, counts as a fee.
         KnownChain(

@@ -81,7 +81,12 @@ def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, ins
     assert "Warning" not in said(trial, LOAD, url=instance.url).replace("Warning: These rules permit MORE", "")
     own = wallet.call("/derive-address", chain="ethereum")["address"]
     fund(base, own)
+    assert "put a node in RENCLAVE_NODE" in said(trial, "renclave doctor", 1, instance.url)
+    examined = said(trial, f"RENCLAVE_NODE=base={base.url} renclave doctor", 1, instance.url)
+    count, = re.findall(r'"daily ETH" .* covers the fees of up to about (\d+) USDC payments a day on Base', examined)
     assert "was mined" in send(trial, instance, base, f"19999 USDC --to {ANN} --id first")
+    first, = base.mined()
+    assert int(count) == pytest.approx(0.02 * ETHER / (first.gas * first.cap), rel=0.1)
     with signer_for(trial, instance, base) as signer:
         signer.ask("payments", {"id": "last", "to": BEN, "amount": "1 USDC"})
         wait_until("it is sent", base.pooled)

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
 import Networks
+import RuleAnalysis
 import RuleEditing
+import Rules
 import Testing
 
 @Suite("the fee budget of a new rule")
@@ -18,5 +21,19 @@ struct FeeBudgetTests {
         terms.dailyFees = fees
         let note = try #require(try DailyRules(terms).remarks.first)
         #expect(note.contains("about \(count) token payments"))
+    }
+
+    @Test("on Ethereum, it covers as many payments under Amsterdam as 0.1 ETH did before")
+    func amsterdam() throws {
+        var terms = try RandomEdit.terms()
+        #expect(try EditedRules(terms).rules.tokenFeeBudgets.isEmpty)
+        terms.token = "USDC"
+        let budgets = try EditedRules(terms).rules.tokenFeeBudgets
+        #expect(budgets.map(\.budget.plainWords) == ["0.3 ETH per 24h"])
+        // A real geth gave these gas limits, and the price is 2 gwei.
+        let budget = try #require(budgets.first)
+        #expect(budget.paymentsPerDay(atFee: Amount(169_261 * 2_000_000_000)) == 886)
+        #expect(budget.paymentsPerDay(atFee: Amount(3 * 61_300 * 2_000_000_000)) == 815)
+        #expect(budget.paymentsPerDay(atFee: .zero) == nil && !budget.countsCoinPayments)
     }
 }

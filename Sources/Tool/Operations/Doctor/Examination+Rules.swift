@@ -45,7 +45,7 @@ extension Examination {
         return (term(of: rules).reported(), Self.limits(of: rules).mentioning(rules.importRisks).reported())
     }
 
-    private func heldRules() async throws(CommandFailure) -> ApprovedRules {
+    func heldRules() async throws(CommandFailure) -> ApprovedRules {
         let answer = try await client.call(RulesCalls.held)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         guard let held = try? ApprovedRules(JSONBody(answer: answer.body, RulesCalls.held)) else {

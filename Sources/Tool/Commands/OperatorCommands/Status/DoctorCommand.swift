@@ -6,7 +6,9 @@ import ChainNaming
 import CommandKit
 import Contract
 import GatewayAccess
+import Intent
 import Members
+import NodeAccess
 import Operations
 import PaymentCommands
 import Session
@@ -21,7 +23,8 @@ struct DoctorCommand: ToolCommand {
         discussion: """
             Prints one line for each check, with a fix if it needs one. Run it as root on the server to also check the \
             TPM and swap. With a quorum file, it verifies the level and checks the drills. The command contacts one \
-            gateway, and the signer in RENCLAVE_SIGNER if that is set. It changes nothing.
+            gateway, and the signer in RENCLAVE_SIGNER if that is set. With EVM nodes in RENCLAVE_NODE, it says how \
+            many token payments a day each fee budget covers at today's prices. It changes nothing.
 
             With --nodes or --node, it checks nodes instead: their network, freshness, finality and history, and the \
             methods that the signer reads. That requires no gateway, and sends no transaction.
@@ -83,9 +86,14 @@ struct DoctorCommand: ToolCommand {
             quorum = following.file
         }
         let namedCopy = await session.timeOfNamedSignersCopy()
-        let findings = try await GatewayClient.withClients(of: [address], in: session) { clients in
-            try await Examination(of: clients[0], under: quorum, in: session)
-                .findings(accepting: accepted, isLocal: local, namedCopy: namedCopy)
+        let findings = try await GatewayClient.withClients(of: [address], in: session) { clients -> Findings in
+            let examination = try await Examination(of: clients[0], under: quorum, in: session)
+            var all = await examination.findings(accepting: accepted, isLocal: local, namedCopy: namedCopy)
+            let fees = await examination.fees { token, chainID in
+                try await highestFee(ofPaying: token, on: chainID, in: session)
+            }
+            if let fees { all.append((point: "fees", finding: fees)) }
+            return all
         }
         if json {
             try session.output.json(Self.json(of: findings, at: address.text).line)
@@ -98,6 +106,15 @@ struct DoctorCommand: ToolCommand {
         session.output.remark(
             "NOT VERIFIED for real money: \(unverified). Follow the fix for each, or add --allow-unverified.")
         return .failed
+    }
+
+    private func highestFee(
+        ofPaying token: Address, on chainID: Amount, in session: CommandSession
+    ) async throws -> Amount? {
+        for chain in try node.readers(in: session) {
+            if let fee = try await chain.highestFee(ofPaying: token, onEVMChain: chainID) { return fee }
+        }
+        return nil
     }
 
     private func examineNodes(in session: CommandSession) async throws -> CommandStatus {
