@@ -296,8 +296,8 @@ def test_a_payment_on_tron_during_the_check_is_no_theft(trial, instance, stack):
         return ledger.node.honest(path, request)
 
     ledger.node.faults[path] = after_a_payment
-    business.reconcile("--state state.json", 3)
-    assert business.reconcile("--state state.json")["result"] == "clean"
+    for _ in range(2):
+        assert business.reconcile("--state state.json")["result"] == "clean"
 
 
 def relay(business, method, fields, signature):
