@@ -143,6 +143,7 @@ def test_a_node_that_prunes_is_down_or_is_on_another_chain_gives_not_checked(bus
     for node in f"{ledger.name}=http://127.0.0.1:1", f"base={ledger.node.url}":
         said = business.run(f"renclave audit reconcile --node {node}", 3).stdout
         assert "NOT CHECKED" in said and "UNEXPLAINED" not in said
+    ledger.node.is_history_open = True  # Otherwise, a pruned Tron node tells no receipts at all.
     ledger.prune()
     assert "no longer has all history" in " ".join(found(business.reconcile("--statement month", 3), "not_checked"))
     assert [row["outcome"] for row in business.statement("month") if row["kind"] == "payment"] == ["not_checked"]

@@ -28,6 +28,7 @@ def test_an_id_is_reported_when_an_hourly_run_lies_between_its_payments_even_aft
     ledger.finalize()
     ledger.finalize()
     business.reconcile(hourly)
+    ledger.node.is_history_open = True  # Otherwise, a pruned Tron node tells no receipts at all.
     ledger.prune()
     second = ledger.submit(business.sign(3, payment_id="INV-1"))
     result = business.reconcile(f"{hourly} --acknowledge", 1)
