@@ -119,18 +119,21 @@ package struct EVMFamily: ChainFamily {
             request.price(order.transfer)
         case .bump(_, let slot):
             request.pricing = sentTransactions(in: slot, book).last
+            request.isReplacement = true
             // A rollup's data fee is part of the gas, and can have risen.
             request.estimate = .optional
             request.assets = [nil]
             mayShare = true
-        case .reprice(let payment, let slot, _):
+        case .reprice(let payment, let slot, let isRefused):
             request.pricing = sentTransactions(in: slot, book).last
+            request.isReplacement = isRefused && payment.followsPrices
             request.estimate = payment.followsPrices ? .optional : .none
             request.fitting = payment.followsPrices ? .replacement : nil
             request.assets = [nil]
             mayShare = true
         case .cancel(let payment, _, _):
             request.pricing = cancellation?.template
+            request.isReplacement = true
             request.fitting = payment.followsPrices ? .replacement : nil
             request.estimate = .required
             request.assets = [nil]

@@ -34,6 +34,8 @@ package struct EVMQuoteRequest: Sendable {
     var needsPrices = true
     /// Whether the price is fitted to the rules, and so needs their limit.
     package var fitting: Fitting?
+    /// Whether a replacement is expected, even if the sent price is high enough.
+    var isReplacement = false
     /// Whose balances to read. nil stands for the coin.
     var assets: [EthereumAddress?] = []
     /// A recent reading, so that only the estimate is left to ask for.
@@ -96,6 +98,7 @@ package struct EVMQuote: Sendable {
     package func needsRollupFee(for request: EVMQuoteRequest) -> Bool {
         guard let balance = reading.balances[nil], let offered = request.pricing, let usual = sample(for: request)
         else { return false }
+        if request.isReplacement { return true }
         // Only a transaction that was sent, or whose client has chosen its price, has one already.
         guard offered.price == .zero else { return request.estimate == .optional && offered.isBelow(reading.market) }
         return request.fitting != nil && (isDeposit || balance < usual.value + usual.highestFee.times(2))

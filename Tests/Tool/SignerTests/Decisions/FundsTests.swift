@@ -150,4 +150,21 @@ struct FundsTests {
         #expect(funds.covers(priced(15 * gwei)) && !funds.covers(priced(15 * gwei + 1)))
         #expect(funds.fitting(priced(30 * gwei), atLeast: Prices(first)).price == Amount(13 * gwei))
     }
+
+    @Test("a rollup's fee is read for each replacement, but not for a price that stays")
+    func rollupFeeOfReplacements() async throws {
+        let signer = try await wallet(having: 1 << 62)
+        try await signer.order("invoice")
+        let engine = try #require(signer.engine)
+        let quote = EVMQuote(reading: try #require(engine.family.newestReading))
+        let payment = try #require(engine.book.payments(in: 0).first)
+        func needsFee(_ goal: Goal<EVMFamily>) -> Bool {
+            var family = engine.family
+            return quote.needsRollupFee(for: family.quoteRequest(for: goal, in: engine.book, at: signer.now))
+        }
+        #expect(needsFee(.cancel(payment, 0, isPooled: true)))
+        #expect(needsFee(.bump(payment, 0)))
+        #expect(needsFee(.reprice(payment, 0, isRefused: true)))
+        #expect(!needsFee(.reprice(payment, 0, isRefused: false)))
+    }
 }
