@@ -253,6 +253,8 @@ extension EVMFamily {
             fitted = funds.fitting(fitted, atLeast: lowest)
             // It can't wait for earlier payments, because its own could be mined with them.
             if !funds.covers(fitted) { fitted = priced.with(lowest) }
+            // The node would refuse it, and the earlier cancellation may still be mined.
+            if newest.cancels(for: address), funds.shortfall(of: fitted, allowsRaises: false) != .zero { return nil }
         }
         return replacement(EVMTransaction(fitted), of: payment, at: nonce)
     }

@@ -167,4 +167,14 @@ struct FundsTests {
         #expect(needsFee(.reprice(payment, 0, isRefused: true)))
         #expect(!needsFee(.reprice(payment, 0, isRefused: false)))
     }
+
+    @Test("a second cancellation that the balance doesn't cover isn't signed")
+    func secondCancellation() async throws {
+        let signer = try await wallet(having: Self.coinGas * 15 * gwei)
+        try await signer.order("invoice")
+        signer.setBaseFee(10 * gwei)
+        try await signer.cancel("invoice")
+        try await signer.cancel("invoice")
+        #expect(signer.gateway.signed.count == 2 && signer.chain.pool[0]?.price == 15 * gwei)
+    }
 }
