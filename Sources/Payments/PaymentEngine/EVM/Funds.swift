@@ -18,6 +18,7 @@ struct Funds {
     private let later: [EVMTransaction]
     /// What a rollup now charges beside gas, for all of them and the new one.
     private let rollupFees: Amount
+    fileprivate let isOfDeposit: Bool
 
     /// nil if the balance wasn't read, or is from after the nonce was used.
     init?(at nonce: Slot, _ quote: EVMQuote, _ book: Book<EVMFamily>) {
@@ -29,6 +30,7 @@ struct Funds {
         self.balance = balance
         self.earlier = earlier
         self.later = later
+        isOfDeposit = quote.isDeposit
         rollupFees = quote.rollupFee.times(UInt64(earlier.count + later.count + 1))
     }
 
@@ -126,6 +128,10 @@ extension EVMFamily {
     func shortage(raisingTo replacement: EthereumTransaction, _ funds: Funds, after figures: String) -> SignerError {
         guard funds.isNext else {
             return .lowPrice("\(figures) The balance doesn't cover a higher price until earlier payments are mined.")
+        }
+        // A sweep of coins leaves only its fee. Its move stays in the pool, so the sweep waits.
+        if funds.isOfDeposit, replacement.data.isEmpty {
+            return .lowPrice("\(figures) The balance doesn't cover a higher price, so it waits for fees to drop.")
         }
         let missing = funds.shortfall(of: replacement).description.withThousands
         return SignerError(

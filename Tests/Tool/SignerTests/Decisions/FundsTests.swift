@@ -177,4 +177,18 @@ struct FundsTests {
         try await signer.cancel("invoice")
         #expect(signer.gateway.signed.count == 2 && signer.chain.pool[0]?.price == 15 * gwei)
     }
+
+    @Test("a deposit's coins wait for a lower price, and aren't a shortage", arguments: [false, true])
+    func sweptCoins(isDeposit: Bool) async throws {
+        let signer = try await wallet(having: Self.coinGas * 4 * gwei + 1)
+        try await signer.order("move", of: 1)
+        let engine = try #require(signer.engine)
+        var quote = EVMQuote(reading: try #require(engine.family.newestReading))
+        quote.isDeposit = isDeposit
+        let funds = try #require(Funds(at: 0, quote, engine.book))
+        let move = try #require(engine.book.newestTransaction(in: 0)).unsigned
+        let raised = move.with(Prices(most: Amount(11 * gwei), tip: .zero))
+        let error = engine.family.shortage(raisingTo: raised, funds, after: "")
+        #expect(error.lacksFunds != isDeposit)
+    }
 }
