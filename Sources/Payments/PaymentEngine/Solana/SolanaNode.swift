@@ -138,7 +138,7 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
         let now = calls.shared.now
         var oldest = SolanaPace.oldestViews.lowerBound
         if let time, SolanaPace.oldestViews.contains(now.time(since: time)) {
-            oldest = try await calls.oldestView(ofSlot: slot, at: time)
+            oldest = await calls.oldestView(ofSlot: slot, at: time)
         }
         try SolanaChain.requireFresh(time, youngerThan: oldest, at: now)
     }

@@ -38,10 +38,12 @@ extension SolanaCalls {
     }
 
     /// The age beyond which no transaction is built on the finalized block that has this slot and time.
-    package func oldestView(ofSlot slot: Int64, at end: Moment) async throws(SignerError) -> Duration {
-        let recent: SolanaPace? = try await shared.readOnce(.slotPace) { () throws(SignerError) in
+    ///
+    /// An unknown pace doesn't stop payments. At worst, a transaction expires, which only finalized blocks prove.
+    package func oldestView(ofSlot slot: Int64, at end: Moment) async -> Duration {
+        let recent: SolanaPace? = try? await shared.readOnce(.slotPace) { () throws(SignerError) in
             try await pace(over: SolanaChain.blockhashLifetime, before: slot, at: end)
         }
-        return recent?.oldestView ?? SolanaPace.oldestViews.lowerBound
+        return recent?.oldestView ?? SolanaPace.oldestViews.upperBound
     }
 }

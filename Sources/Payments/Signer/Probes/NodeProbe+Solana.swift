@@ -31,7 +31,7 @@ extension NodeProbe {
         let history = await reading { try await solanaHistory(upTo: tip.get()) }
         await readSolanaState()
         return NodeReport.Facts(
-            chain: chain, age: age, oldestView: (try? oldestView.get()) ?? SolanaPace.oldestViews.lowerBound,
+            chain: chain, age: age, oldestView: (try? oldestView.get()) ?? SolanaPace.oldestViews.upperBound,
             finality: finality, history: history, reads: reads)
     }
 

@@ -97,6 +97,16 @@ struct ExpiryTests {
         #expect(try await ExpiringSigner<SimulatedCluster<TowerBFT>>().order(throughNodeBehindBy: 10) == .sent)
     }
 
+    @Test("on Solana, a node may be 30 seconds behind while the pace is unknown")
+    func unknownPace() async throws {
+        let signer = try await ExpiringSigner<SimulatedSolana>()
+        signer.node.forgetSigner()
+        let withoutEarlierBlock = await signer.node.oldestView(ofSlot: 0, at: signer.now)
+        signer.node.faults.limits = 100
+        let afterFailure = await signer.node.oldestView(ofSlot: 1, at: signer.now)
+        #expect(withoutEarlierBlock == .seconds(30) && afterFailure == .seconds(30))
+    }
+
     @Test("on Solana, a final payment counts against a balance from before its block")
     func staleBalance() async throws {
         let signer = try await ExpiringSigner<SimulatedSolana>()
