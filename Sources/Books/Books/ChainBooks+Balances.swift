@@ -11,6 +11,8 @@ extension ChainBooks {
     private static let roundingPerTransfer: UInt64 = 10
     /// No transaction on Tron is mined later than this after it is signed, and hardly any on Solana.
     private static let longestLife: Int64 = 3 * 86_400_000
+    /// Nearly all expire sooner. An older signature therefore doesn't excuse a loss, and only leaves a doubt.
+    private static let usualLife: Int64 = 3_600_000
 
     func lines(of history: ChainHistory) -> [LedgerLine] {
         let turnovers = Turnover.all(in: history.executions, of: Set(wallets.keys), after: history.opening)
@@ -40,7 +42,11 @@ extension ChainBooks {
             let isCovered = covered.upperBound >= history.closing.block.time
             reportDifference(in: line, transfers: transfers[line.holding, default: 0], isCovered: isCovered)
         }
-        let pruned = own.filter { history.gaps.lost[$0.holding] != nil && history.gaps.unread[$0.holding] == nil }
+        // Someone who gives up an unread holding must first see what it has lost.
+        let pruned = own.filter { line in
+            let isUnread = history.gaps.unread[line.holding] != nil
+            return isUnread ? history.canGiveUp(line.holding) : history.gaps.lost[line.holding] != nil
+        }
         let unseen = pruned.isEmpty ? [:] : unseenTransactions(in: history)
         for line in pruned {
             reportFall(in: line, unseen: unseen[line.holding.address] ?? [], history, covered: covered)
@@ -125,20 +131,25 @@ extension ChainBooks {
         let (holding, asset) = (line.holding, line.holding.asset)
         let whole = LedgerLine(
             holding, opening: line.opening, line.turnover, closing: line.closing, derivesIncoming: false)
-        guard case .missing(let fall) = whole.difference, let end = history.gaps.lost[holding] else { return }
+        let isUnread = history.gaps.unread[holding] != nil
+        guard case .missing(let fall) = whole.difference,
+            let end = isUnread ? history.closing.block : history.gaps.lost[holding]
+        else { return }
+        let start = history.opening.position(of: holding).time
         let signed = unseen.filter { $0.time <= end.time + Permissions.clockSkew }
-        var amounts = signed.flatMap(\.flows).filter { $0.asset == asset }.map(\.amount)
+        let live = signed.filter { $0.nonce != nil || $0.time >= start - Self.usualLife }
+        var amounts = live.flatMap(\.flows).filter { $0.asset == asset }.map(\.amount)
         amounts += log.permissions.filter { $0.holding == holding }.map(\.flow.amount)
-        if asset == Flow.coin { amounts += signed.map { $0.highestFee ?? Amount.highest } }
+        if asset == Flow.coin { amounts += live.map { $0.highestFee ?? Amount.highest } }
         let most = amounts.reduce(rounding(of: asset, transfers: UInt64(signed.count)), +)
         guard fall > most else { return }
-        let start = history.opening.position(of: holding).time
         let isLogged = covered.contains(start) && covered.contains(end.time) && adoptions[holding.address] ?? 0 <= start
         let isProof =
             isLogged && isExact(asset) && signed.isEmpty && amounts.isEmpty && !log.delegators.contains(holding.address)
+        let kind: Finding.Kind = isProof ? .unexplained : .doubtful
         report(
-            isProof ? .unexplained : .doubtful,
-            "In the blocks that the node no longer has, \(name(of: holding.address)) lost "
+            isUnread ? .deferred : kind,
+            "In the blocks that \(isUnread ? "couldn't be read" : "the node no longer has"), \(name(of: holding.address)) lost "
                 + "\(money(fall.reduced(by: most), of: asset)) more than the audit log has signatures for. Look the "
                 + "address up in a block explorer.")
     }

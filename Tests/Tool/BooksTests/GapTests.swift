@@ -120,6 +120,23 @@ struct GapTests {
         #expect(results == expected)
     }
 
+    @Test("a signature that had expired before the pruned blocks excuses no loss in them")
+    func expiredSignature() async throws {
+        var history = period(10, 20, with: [])
+        history.gaps.lost = [hot: block(15), cold: block(15)]
+        #expect(kinds(try await books(history, [payment("one", signedAt: 5)])) == [.uncheckable, .doubtful])
+    }
+
+    @Test("the loss of an unread holding is stated before an acknowledgment can give it up")
+    func unreadLoss() async throws {
+        var history = period(20, 30, with: [])
+        history.opening.behind[hot] = block(10)
+        history.gaps.unread[hot] = ChainReader.Failure("Down.")
+        history.derivesIncomingCoins = true
+        let losses = try await books(history).findings.filter { $0.sentence.contains("couldn't be read, hot lost") }
+        #expect(losses.map(\.kind) == [.deferred])
+    }
+
     @Test("a node that fails midway shows the theft that it has told, and no totals")
     func stopped() async throws {
         var history = period(10, 20, with: [mined(payment("stolen", signedAt: 11), in: 11)])

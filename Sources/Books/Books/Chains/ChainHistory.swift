@@ -115,7 +115,7 @@ struct Execution: Sendable {
     /// What a deposit transaction of the OP Stack has minted; nil for any other transaction.
     var deposit: Amount?
 
-    /// Those whose balance it can change, whoever owns them.
+    /// Those whose balance it can change, also those of strangers.
     var holdings: [Holding] {
         let moved = flows.flatMap { flow in
             [flow.from, flow.to].compactMap(\.self).map { Holding(address: $0, asset: flow.asset) }

@@ -86,8 +86,12 @@ struct TronTransactions: Sendable {
         if let unlogged = scope.savedRuns.coinBlocks(after: first, through: last.number), !coins.isEmpty {
             plan.pages += unlogged.filter { $0 <= recent }.map { $0...$0 }
             plan.isComplete = false
+            let place = scope.savedRuns.count(before: .block(last.number))
             coins.removeAll { coin in
-                guard let since = scope.savedRuns.watchedSince(coin.address) else { return false }
+                // A run that left a coin's blocks unread has saved no balance for it, and a later one must catch up.
+                guard scope.savedRuns.reading(of: coin, from: place) != nil,
+                    let since = scope.savedRuns.watchedSince(coin.address)
+                else { return false }
                 return since <= max(opening.position(of: coin).time, accounts[coin.address]?.createdAt ?? 0)
             }
         }
