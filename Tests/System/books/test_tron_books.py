@@ -53,6 +53,22 @@ def test_a_theft_of_exactly_a_deposit_is_named_by_the_hourly_run_and_by_the_mont
     assert found(on_tron.reconcile(month, 1)) == [stolen]
 
 
+def test_blocks_that_failed_are_read_by_a_repeat_on_the_same_block(on_tron):
+    ledger = on_tron.ledger
+    ledger.deposit(on_tron.hot, coins=6000)
+    stolen = steal(on_tron, 5000 * TRX, is_token=False)
+    number = ledger.node.head.number
+    ledger.node.pass_blocks(100)
+    for path in [f"wallet{solid}/getblock{how}" for solid in ("", "solidity") for how in ("", "bylimitnext")]:
+        ledger.node.faults[path] = lambda request, path=path: (
+            {"Error": "internal server error"} if "startNum" in request or request.get("id_or_num") == str(number)
+            else ledger.node.honest(path, request))
+    on_tron.reconcile(HOURLY, 3)
+    ledger.node.faults.clear()
+    again = on_tron.run(f"renclave audit reconcile {on_tron.node} --json {HOURLY}", 1)
+    assert found(json.loads(again.stdout)) == [stolen]
+
+
 def test_blocks_are_read_only_after_a_key_was_used_and_a_strangers_odd_transaction_stops_nothing(on_tron):
     node, path = on_tron.ledger.node, "wallet/getblockbylimitnext"
 
