@@ -31,7 +31,7 @@ struct AuditReconcileCommand: ToolCommand {
             The exit status is 1 if anything is unexplained, and 3 if some checks couldn't be completed.
             """,
         examples: [
-            "renclave audit reconcile --node base=URL --month 2027-01 --state reconcile.json --statement january",
+            "renclave audit reconcile --node base=URL --month 2027-01 --statement january",
             "renclave audit reconcile --node base=URL --state reconcile.json --notify URL",
         ])
 
