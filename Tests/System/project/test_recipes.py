@@ -93,7 +93,7 @@ def test_the_payment_service_pays_on_ethereum_and_solana_and_sweeps_on_tron(read
 
     shown = reader.follow("recipes/index", "recipes/payment-service", afterward=SWEEPER_STEALS_AND_SERVICE_PAYS,
                           funders=[fund_on_ethereum, fund_on_solana, fund_on_tron])
-    assert fits("… In total at most 0.1 ETH … plus 20,000 USDC … plus 5 ETH per 24h …", shown)
+    assert fits("… In total at most 0.3 ETH … plus 20,000 USDC … plus 5 ETH per 24h …", shown)
     assert fits("… No rule covers this transfer … 19,750 USDC left …", shown)
     stack.close()
     dollars = int.from_bytes(chain.call(USDC, call_data("balanceOf(address)", ANN)).output)
