@@ -54,8 +54,9 @@ def test_a_theft_of_exactly_a_deposit_is_named_by_the_hourly_run_and_by_the_mont
 
 
 def test_blocks_that_failed_are_read_by_a_repeat_on_the_same_block(on_tron):
-    ledger = on_tron.ledger
+    ledger, start = on_tron.ledger, position(on_tron)
     ledger.deposit(on_tron.hot, coins=6000)
+    ledger.node.pass_blocks(40)
     stolen = steal(on_tron, 5000 * TRX, is_token=False)
     number = ledger.node.head.number
     ledger.node.pass_blocks(100)
@@ -63,7 +64,8 @@ def test_blocks_that_failed_are_read_by_a_repeat_on_the_same_block(on_tron):
         ledger.node.faults[path] = lambda request, path=path: (
             {"Error": "internal server error"} if "startNum" in request or request.get("id_or_num") == str(number)
             else ledger.node.honest(path, request))
-    on_tron.reconcile(HOURLY, 3)
+    unread = found(on_tron.reconcile(HOURLY, 3), "not_checked")
+    assert position(on_tron) > start, unread
     ledger.node.faults.clear()
     again = on_tron.run(f"renclave audit reconcile {on_tron.node} --json {HOURLY}", 1)
     assert found(json.loads(again.stdout)) == [stolen]
