@@ -147,9 +147,10 @@ extension ChainBooks {
         let isProof =
             isLogged && isExact(asset) && signed.isEmpty && amounts.isEmpty && !log.delegators.contains(holding.address)
         let kind: Finding.Kind = isProof ? .unexplained : .doubtful
+        let fate = isUnread ? "couldn't be read" : "the node no longer has"
         report(
             isUnread ? .deferred : kind,
-            "In the blocks that \(isUnread ? "couldn't be read" : "the node no longer has"), \(name(of: holding.address)) lost "
+            "In the blocks that \(fate), \(name(of: holding.address)) lost "
                 + "\(money(fall.reduced(by: most), of: asset)) more than the audit log has signatures for. Look the "
                 + "address up in a block explorer.")
     }
