@@ -39,6 +39,7 @@ package struct TronChain: ExpiringChain {
     package static let lifetime: Int64 = 120_000
     package static let shortestLifetime: Int64 = 60_000
     package static let longestLifetime: Int64 = 300_000
+    /// A transaction that is built on a block of this age still has the shortest lifetime.
     package static let oldestView = Duration.milliseconds(lifetime - shortestLifetime)
     package static let finalityPause = Duration.seconds(36)
 
