@@ -17,7 +17,7 @@ struct EVMHistory: HistoryReader {
     /// A rollup must include a deposit within this time.
     static let sequencingWindow: Int64 = 12 * 3_600_000
     /// How many blocks may be empty before the first receipt.
-    private static let mostProbes: Int64 = 256
+    private static let mostProbes: Int64 = 128
 
     let call: Call
     /// ``TransferEvents`` repeats a call itself, with fewer blocks.
