@@ -118,7 +118,8 @@ while ! $stopping && runs "$enclave" && runs "$gateway" && ((SECONDS < ready_sec
         printf '  %s\n\n' "curl -X POST $url/generate-seed -H 'Content-Type: application/json' -d '{\"strength\":256}'"
         printf '%s\n' 'The seed API: docs/api.md#post-generate-seed' \
             'From genesis to three instances: docs/start/genesis.md' ''
-        $stopping || wait -n "$enclave" "$gateway"
+        # "wait -n" would miss a signal, or the end of a process, that came just before it.
+        while ! $stopping && runs "$enclave" && runs "$gateway"; do sleep 0.2; done
         break
     fi
     sleep 0.1

@@ -164,26 +164,20 @@ prepare() {
 
 # --- starting and stopping ------------------------------------------------------------------------------------------
 
-# Signals the gateway immediately, whatever this shell is doing. The main part then waits for its end.
-stop_soon() {
-    stopping=true
-    if [[ -z $told && -n $gateway ]]; then
-        told=$gateway
-        kill -TERM "$gateway" 2>/dev/null
-    fi
+runs() { kill -0 "$1" 2>/dev/null; }
+
+# Returns when a process has ended or a stop signal has arrived. "wait -n" would miss either if it happened just before.
+watch_both() {
+    while ! $stopping && runs "$enclave" && runs "$gateway"; do read -rt 0.2 -u "$silence" _; done
 }
 
 # Ends a child process, which may have ended already, and sets $code to its exit code.
 stop_and_wait() {
     local pid=$1
-    if [[ $pid == "$ended" ]]; then # the shell reports an exit code only once
-        code=$ended_code
-        return
-    fi
-    [[ $pid == "$told" ]] || kill -TERM "$pid" 2>/dev/null
+    kill -TERM "$pid" 2>/dev/null
     wait "$pid"
     code=$?
-    while kill -0 "$pid" 2>/dev/null; do # a second signal interrupted the wait
+    while runs "$pid"; do # a second signal interrupted the wait
         kill -KILL "$pid" 2>/dev/null
         wait "$pid"
         code=$?
@@ -214,27 +208,33 @@ stop_both() {
 # a pause that grows up to 10 seconds unless the gateway ran for a minute. If the gateway cannot start the first time,
 # the whole instance ends: the gateway's message says what to change, and the enclave has no key yet.
 keep_gateway() {
-    local began pause=0
+    local began gateway_code pause=0
     while :; do
-        began=$SECONDS ended=''
-        { ((pause == 0)) || read -rt "$pause" _ <> <(:); exec "${as_gateway[@]}" "$bin/renclave-host"; } </dev/null &
+        began=$SECONDS
+        {
+            ((pause == 0)) || read -rt "$pause" -u "$silence" _
+            exec "${as_gateway[@]}" "$bin/renclave-host" {silence}<&-
+        } </dev/null &
         gateway=$!
-        $stopping || wait -n -p ended "$enclave" "$gateway"
-        ended_code=$?
-        ended=${ended:-}
-        ! $stopping && [[ $ended == "$gateway" ]] || return
-        [[ $pause != 0 || ! $ended_code =~ ^(2|69|71|77)$ ]] || return
+        watch_both
+        ! $stopping && runs "$enclave" || return
+        wait "$gateway"
+        gateway_code=$?
+        if [[ $pause == 0 && $gateway_code =~ ^(2|69|71|77)$ ]]; then
+            stop_and_wait "$enclave"
+            finish "$gateway_code" "the gateway exited with code $gateway_code; the enclave was stopped"
+        fi
         pause=$((SECONDS - began < 60 ? 2 * pause + 1 : 1))
         ((pause < 10)) || pause=10
-        say "the gateway exited with code $ended_code; restarting it in $pause s, and the enclave keeps its key"
+        say "the gateway exited with code $gateway_code; restarting it in $pause s, and the enclave keeps its key"
     done
 }
 
 (($# == 0)) || refuse 2 "this script takes no arguments; use environment variables for settings"
-made='' ended='' ended_code=0 code=0 enclave='' gateway='' told='' brought_up=''
+made='' code=0 enclave='' gateway='' brought_up=''
 # Set this first: signals without a trap do not end the first process of a container.
 stopping=false
-trap stop_soon INT TERM
+trap 'stopping=true' INT TERM
 choose_enclave
 find_executables
 capabilities=$((16#$(sed -n 's/^CapEff:\t//p' "/proc/$$/status")))
@@ -243,11 +243,9 @@ prepare
 ! $stopping || finish 0
 "${as_enclave[@]}" "$bin/$enclave_name" </dev/null &
 enclave=$!
+exec {silence}<> <(:) # nothing is ever written to it, so "read" sleeps without starting a process
 keep_gateway
 ! $stopping || stop_both
-if [[ $ended == "$enclave" ]]; then
-    stop_and_wait "$gateway"
-    finish "$ended_code" "the enclave exited with code $ended_code; the gateway was stopped"
-fi
+stop_and_wait "$gateway"
 stop_and_wait "$enclave"
-finish "$ended_code" "the gateway exited with code $ended_code; the enclave was stopped"
+finish "$code" "the enclave exited with code $code; the gateway was stopped"

@@ -140,8 +140,11 @@ test_as_root() {
     sed '$a other:x:10001:10001::/:/bin/sh' /etc/passwd >"$folder/passwd"
     ends "it does not run as another user" 77 'renclave-enclave needs user ID 10001, but it belongs to other' \
         unshare --mount sh -c 'mount --bind "$1" /etc/passwd && exec "$2"' - "$folder/passwd" "$start"
-    # The signal arrives after the last check for one, and before the wait.
-    printf '%s\n' 'set -T' "trap '[[ \$BASH_COMMAND != \"wait -n\"* ]] || kill -TERM \$\$' DEBUG" >"$folder/late"
+    # The signal arrives after the last check for one, and the gateway has ended before the wait begins.
+    cat >"$folder/late" <<'END'
+set -T
+trap '[[ $BASH_COMMAND != "read -rt 0.2"* ]] || { kill -TERM $$ "$gateway"; while runs "$gateway"; do :; done; }' DEBUG
+END
     run "stopped at the worst moment, it ends with 0" env BASH_ENV="$folder/late" timeout -k 5 20 "$start"
     test_early_stop
 }
