@@ -133,18 +133,22 @@ package struct SeedVerdict: Codable, Equatable, Sendable {
     package let position: UInt32?
     /// True if the unknown word is known in lower case.
     package let knownInLowerCase: Bool
+    /// True if the unknown word is known with an accent, and otherwise absent.
+    package let lacksAccent: Bool?
 
     package init(
         wordCount: UInt32,
         language: SeedLanguage?,
         flaw: Flaw?,
         position: UInt32? = nil,
-        knownInLowerCase: Bool = false
+        knownInLowerCase: Bool = false,
+        lacksAccent: Bool? = nil
     ) {
         self.wordCount = wordCount
         self.language = language
         self.flaw = flaw
         self.position = position
         self.knownInLowerCase = knownInLowerCase
+        self.lacksAccent = lacksAccent
     }
 }

@@ -93,6 +93,14 @@ extension TwoProcesses {
             #expect(body["hint"]?.string?.lowercased().contains("about") == false)
         }
 
+        @Test("a word without its accent is unknown, and a hint explains it")
+        func withoutAccent() throws {
+            let body = try verdict("cisne pure oasis renta cosmos lacra asalto leve mente remedio batir materia")
+            #expect(body["reason"] == "unknown_word")
+            #expect(body["position"] == 1)
+            #expect(body["hint"]?.string?.contains("lacks an accent") == true)
+        }
+
         @Test("a zero byte within a word makes it unknown")
         func zeroByte() throws {
             let body = try verdict("ab\u{0}andon " + Self.phrase.dropFirst("abandon ".count))

@@ -59,7 +59,10 @@ struct SeedRoutes: RouteGroup {
                 object.write(keys.language, verdict.language)
                 object.write(keys.reason, verdict.flaw)
                 object.write(keys.position, verdict.position)
-                object.write(keys.hint, verdict.knownInLowerCase ? "the words in a phrase must be lowercase" : nil)
+                var hint: String?
+                if verdict.knownInLowerCase { hint = "the words in a phrase must be lowercase" }
+                if verdict.lacksAccent == true { hint = "the word lacks an accent; spell it as in the BIP39 word list" }
+                object.write(keys.hint, hint)
             }
         }
     }

@@ -122,12 +122,15 @@ package struct PhraseValidation: ~Copyable {
         guard let best, let position = best.firstUnknown else {
             return SeedVerdict(wordCount: UInt32(lengths.count), language: nil, flaw: .badChecksum)
         }
+        let isKnown = isKnownInLowerCase(position, in: best.list)
+        let lacksAccent = withWord(position) { best.list.hasWithAccents($0) }
         return SeedVerdict(
             wordCount: UInt32(lengths.count),
             language: nil,
             flaw: .unknownWord,
             position: UInt32(position),
-            knownInLowerCase: isKnownInLowerCase(position, in: best.list)
+            knownInLowerCase: isKnown,
+            lacksAccent: lacksAccent && !isKnown ? true : nil
         )
     }
 

@@ -24,6 +24,8 @@ package struct Wordlist: Sendable {
 
     private static let bucketCount = 8192
     private static let empty: UInt16 = 0xFFFF
+    /// The first of the two bytes of each combining accent in the lists.
+    private static let accentLead: UInt8 = 0xCC
 
     init(language: SeedLanguage, words text: [UInt8]) {
         self.language = language
@@ -68,6 +70,26 @@ package struct Wordlist: Sendable {
             bucket = (bucket + 1) % Self.bucketCount
         }
         return nil
+    }
+
+    /// Whether a word in NFKD is in the list once accents are added to it.
+    func hasWithAccents(_ word: borrowing Span<UInt8>) -> Bool {
+        for number in 0..<Self.wordCount {
+            let range = self.range(of: number)
+            var (index, matched) = (range.lowerBound, 0)
+            while index < range.upperBound {
+                if matched < word.count, word[matched] == text[index] {
+                    index += 1
+                    matched += 1
+                } else if text[index] == Self.accentLead {
+                    index += 2
+                } else {
+                    break
+                }
+            }
+            if index == range.upperBound, matched == word.count { return true }
+        }
+        return false
     }
 
     private func equals(_ word: borrowing Span<UInt8>, _ range: Range<Int>) -> Bool {

@@ -69,6 +69,23 @@ struct PhraseValidationWordTests {
         )
     }
 
+    @Test(
+        "a word without its accent is unknown, and the answer says that it lacks one",
+        arguments: [
+            (SeedLanguage.spanish, "pure", true), (.spanish, "Abaco", true), (.spanish, "nino", true),
+            (.french, "eleve", true), (.french, "elève", true), (.french, "éleve", true), (.spanish, "abac", false),
+            (.spanish, "abacos", false), (.spanish, "àbaco", false), (.english, "abandón", false),
+        ])
+    func withoutAccent(language: SeedLanguage, word: String, lacksAccent: Bool) throws {
+        let words = try Samples.phrase([UInt8](repeating: 0, count: 16), language).split(separator: " ")
+        let changed = ([word] + words.dropFirst().map(String.init)).joined(separator: " ")
+        #expect(
+            try Samples.verdict(on: changed)
+                == SeedVerdict(
+                    wordCount: 12, language: nil, flaw: .unknownWord, position: 0, lacksAccent: lacksAccent ? true : nil
+                ))
+    }
+
     @Test("strange and very long words are unknown", arguments: [0, 6, 11])
     func strangeWords(position: Int) throws {
         let strange = [
