@@ -52,13 +52,12 @@ class IdleChain(JSONServer):
 
 def reconcile(payouts: Payouts, node: IdleChain, wallets: int, options: str) -> tuple[int, float, float]:
     """Calls, seconds and megabytes."""
-    payouts.trial.write("deposits.txt", "".join(f"{number}\n" for number in range(wallets)))
     since = datetime.datetime.fromtimestamp(node.time_of(node.finalized - MONTH), datetime.UTC)
     options += f" --since {since:%Y-%m-%dT%H:%M:%SZ}"
     node.methods.clear()
     began = time.perf_counter()
     ran = payouts.trial.run(payouts.instance.url, f"{WITH_MEMORY} renclave audit reconcile --node base={node.url} "
-                            f"--deposits deposits.txt --caller payouts.pem {options}")
+                            f"--deposits 0-{wallets - 1} --caller payouts.pem {options}")
     if node.methods.count("eth_call") < wallets:
         raise Failure("the reconciliation has left out wallets")
     return len(node.methods), time.perf_counter() - began, int(ran.stderr.split()[-1]) * 1024 / 1e6

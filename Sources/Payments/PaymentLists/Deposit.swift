@@ -13,7 +13,7 @@ import TextFormats
 package struct Deposit: Equatable, Sendable {
     /// Why a text may not be the seed data that was meant.
     package enum Oddity: CaseIterable, Sendable {
-        case severalCells, severalValues, quoted, address, reformattedNumber, commented, invisible
+        case severalCells, severalValues, quoted, address, commented, invisible
 
         fileprivate func applies(to text: String) -> Bool {
             switch self {
@@ -22,9 +22,6 @@ package struct Deposit: Equatable, Sendable {
             case .severalValues: text.contains(",")
             case .quoted: text.contains { "\"“”".contains($0) } || text.hasPrefix("'") || text.hasPrefix("[")
             case .address: text.isPayableAddress
-            case .reformattedNumber:
-                text.isInScientificNotation
-                    || !text.allSatisfy(\.isNumber) && text.allSatisfy { $0.isNumber || ".'’".contains($0) }
             case .commented: !text.comment.marks.isEmpty
             case .invisible: text.unicodeScalars.contains { !$0.isVisible || $0.properties.isWhitespace && $0 != " " }
             }
@@ -37,7 +34,6 @@ package struct Deposit: Equatable, Sendable {
             case .severalValues: "looks like several values. Repeat --data for each."
             case .quoted: "includes quotation marks or brackets. Remove them."
             case .address: "is an address. Specify the customer's seed data, from which the address was derived."
-            case .reformattedNumber: "looks like a number that a spreadsheet has changed. Format its column as text."
             case .commented: "looks like a comment. Lines are never skipped, so delete it."
             case .invisible: "contains an invisible character. Retype it."
             }

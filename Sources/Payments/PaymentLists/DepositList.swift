@@ -21,15 +21,31 @@ package struct DepositList: Sendable {
         "asset", "currency", "symbol", "token", "coin", "chain", "chainid", "network", "type", "seedtype",
     ]
     /// A sweep keeps a result for each in memory.
-    private static let mostRows = 250_000
+    static let mostRows = 250_000
 
     package private(set) var deposits: [Deposit] = []
     /// Of the column with the seed data; nil if the file has no header.
     package private(set) var heading: String?
+    /// Whether the seed data is taken as it is, because it's a range or the user vouches for it.
+    let isExact: Bool
+    /// Whether the seed data was in base64, which spreadsheets leave alone.
+    private(set) var isEncoded = false
     private var addressColumns: [AddressColumn] = []
+    /// The seed data that a spreadsheet may have changed, each with the places of the addresses in its row.
+    private var suspects: [(data: String, addressPlaces: [Int])] = []
+
+    /// nil unless the text is a range, such as `1-5000`.
+    package init?(range text: String) throws(CommandFailure) {
+        guard let numbers = try Self.numbers(inRange: text) else { return nil }
+        isExact = true
+        deposits = numbers.map { Deposit(exact: $0) }
+    }
 
     /// - Parameter terms: the sweep's symbol, chain and seed type, which other columns may repeat.
-    package init(file: [UInt8], choices: ColumnChoices = ColumnChoices(), terms: [String] = []) throws(CommandFailure) {
+    package init(
+        file: [UInt8], choices: ColumnChoices = ColumnChoices(), terms: [String] = [], isExact: Bool = false
+    ) throws(CommandFailure) {
+        self.isExact = isExact
         try choices.requireMeanings(among: Self.headings, listed: "data or data_base64")
         let text = try SavedTable.utf8(of: file)
         let starts = SavedTable.possibleStarts(of: text).filter { Self.isHeader($0, choices: choices) }
@@ -38,7 +54,7 @@ package struct DepositList: Sendable {
             try choices.requireApplicable(to: start.header)
             try read(start, choices: choices, terms: Set(terms.map(\.lettersAndDigits)))
         } else if choices.isEmpty {
-            deposits = try Self.lines(in: text).map { Deposit(saved: $0) }
+            for line in try Self.lines(in: text) { add(line, beside: []) }
         } else {
             throw .failed(
                 "The list has no header with a column for the seed data.",
@@ -56,12 +72,36 @@ package struct DepositList: Sendable {
     }
 
     /// - Parameter derived: the addresses of the wallet with this seed data.
-    /// - Throws: if the address in a row isn't that of its seed data.
+    /// - Throws: if the address in a row isn't that of its seed data, or if a spreadsheet may have changed seed data
+    ///   that no address confirms.
     package func confirmation(by derived: (String) -> [String]) throws(CommandFailure) -> Confirmation {
         var confirming: [AddressColumn] = []
         for column in addressColumns where try column.confirms(derived) { confirming.append(column) }
+        try requireUnchanged(unlessAddressAt: Set(confirming.map(\.place)))
         guard confirming.allSatisfy({ $0.firstEmptyRow != nil }) else { return .everyRow }
         return confirming.first?.firstEmptyRow.map(Confirmation.someRows) ?? .noRow
+    }
+
+    private func requireUnchanged(unlessAddressAt places: Set<Int>) throws(CommandFailure) {
+        // One long number that has all its digits shows that the others weren't rounded.
+        let hasKeptDigits = deposits.contains { $0.data.isLongNumber && !$0.data.isRoundedNumber }
+        let changed = suspects.filter {
+            places.isDisjoint(with: $0.addressPlaces) && !(hasKeptDigits && $0.data.isRoundedNumber)
+        }
+        guard let first = changed.first else { return }
+        let more = changed.count > 1 ? " The same applies to \(changed.count - 1) more." : ""
+        throw .failed(
+            "The seed data \(first.data.shown) may have been changed by a spreadsheet, and would then name the wrong "
+                + "wallet.\(more)",
+            hint: "Export the file again, and don't save it in a spreadsheet. \(Self.waysToConfirm)")
+    }
+
+    /// - Parameter cells: those of its row.
+    private mutating func add(_ data: String, beside cells: [String]) {
+        guard !isExact, !isEncoded else { return deposits.append(Deposit(exact: data)) }
+        deposits.append(Deposit(saved: data))
+        guard data.isSpreadsheetOutput || data.isRoundedNumber else { return }
+        suspects.append((data, cells.indices.filter { cells[$0].withoutTextFormula.isPayableAddress }))
     }
 
     /// The columns that could have the seed data.
@@ -73,7 +113,7 @@ package struct DepositList: Sendable {
             switch applied[place] {
             case .meaning(let meaning): chosen.append((place, meaning))
             case nil where headings.contains(heading): named.append((place, heading))
-            case nil, .ignored: break
+            case nil, .ignored, .accepted: break
             }
         }
         return chosen.isEmpty ? named : chosen
@@ -100,6 +140,7 @@ package struct DepositList: Sendable {
                 hint: "Choose one with --column HEADING=data.")
         }
         heading = names[place]
+        isEncoded = Self.encodedHeadings.contains(meaning)
         // A title has several words.
         for row in start.above where !row[place].isEmpty && !row[place].contains(" ") && !row[0].hasPrefix("sep=") {
             throw Self.failure(in: row.number, "This row may be a deposit, but it is above the header.")
@@ -118,10 +159,10 @@ package struct DepositList: Sendable {
             {
                 throw Self.failure(in: row.number, SavedTable.mergedRows)
             }
-            let deposit = try Self.deposit(in: row, at: place, isEncoded: Self.encodedHeadings.contains(meaning))
-            deposits.append(deposit)
+            let data = try seedData(in: row, at: place)
+            add(data, beside: row.cells)
             unread.record(row)
-            for index in addressColumns.indices { addressColumns[index].record(row, data: deposit.data) }
+            for index in addressColumns.indices { addressColumns[index].record(row, data: data) }
         }
         for index in unread.indices { addressColumns[index].isHarmless = !unread[index].needsDecision }
         addressColumns.removeAll { !$0.isCandidate }
@@ -130,19 +171,17 @@ package struct DepositList: Sendable {
         if let failure = unread.failure("No wallet was read.", before: step, choices: choices) { throw failure }
     }
 
-    private static func deposit(
-        in row: SavedTable.Row, at place: Int, isEncoded: Bool
-    ) throws(CommandFailure) -> Deposit {
+    private func seedData(in row: SavedTable.Row, at place: Int) throws(CommandFailure) -> String {
         let cell = row[place].withoutTextFormula
         guard isEncoded else {
-            guard !cell.isEmpty else { throw failure(in: row.number, "The seed data is missing.") }
-            return Deposit(saved: cell)
+            guard !cell.isEmpty else { throw Self.failure(in: row.number, "The seed data is missing.") }
+            return cell
         }
         let digits = Array(cell.utf8)
         guard let bytes = Base64.decode(digits.span), let data = String(validating: bytes, as: UTF8.self) else {
-            throw failure(in: row.number, "The seed data must be UTF-8 text in base64.")
+            throw Self.failure(in: row.number, "The seed data must be UTF-8 text in base64.")
         }
-        return Deposit(exact: data)
+        return data
     }
 
     private static func lines(in bytes: [UInt8]) throws(CommandFailure) -> [String] {

@@ -232,14 +232,33 @@ def test_a_file_of_deposits_is_topped_up_by_the_running_signer_of_the_gas_wallet
     assert ledger.count() == before + 2 * DEPOSITS
 
 
-def test_a_sweep_compares_its_file_with_the_addresses_in_it_and_warns_if_no_wallet_was_ever_used(on_evm):
+def test_a_sweep_compares_its_file_with_the_addresses_in_it_and_fails_if_no_wallet_was_ever_used(on_evm):
     address, sweep = on_evm.deposit_address("0042"), on_evm.sweep_command("--file list.csv")
     on_evm.ledger.deposit(address, dollars=50, coins=1)
     on_evm.trial.write("list.csv", f"customer,deposit_address\n42,{address}\n")
     assert 'Row 2: The seed data "42" has the address' in on_evm.run(sweep, 1).stderr
-    assert "Warning: No wallet" in on_evm.run(f"{sweep} --ignore deposit_address").stderr
+    assert "No wallet in the file was ever used" in on_evm.run(f"{sweep} --ignore deposit_address", 1).stderr
+    assert states(on_evm.sweep("--file list.csv --ignore deposit_address --exact")) == {"42": "empty"}
     on_evm.trial.write("list.csv", f"customer,Adresse\n0042,{address.lower()}\n")
     assert states(on_evm.sweep("--file list.csv")) == {"0042": "swept"}
+
+
+def test_the_chain_shows_that_a_file_without_addresses_was_used_and_a_range_needs_no_use(business):
+    ledger, sweep = business.ledger, business.sweep_command("--file list.txt")
+    balance = f"renclave balance {business.node} {PAYOUTS} --deposits"
+    ledger.deposit(business.hot, coins=ledger.float)
+    ledger.deposit(business.deposit_address("0042"), dollars=50)
+    for text, words in ("41\n42\n", "No wallet in the file was ever used"), ("0042\n4.3E+11\n", "by a spreadsheet"):
+        business.trial.write("list.txt", text)
+        for command in sweep, f"{balance} list.txt":
+            assert words in business.run(command, 1).stderr
+    assert "in 0 of 2 wallets" in business.run(f"{balance} 41-42").stdout
+    assert states(business.sweep("--file 41-42")) == {"41": "empty", "42": "empty"}
+    assert states(business.sweep("--file 0041-0042")) == {"0041": "empty", "0042": "swept"}
+    # The wallets are empty now, and a new journal knows nothing of their sweep.
+    business.trial.write("list.txt", "0041\n0042\n")
+    for command in f"{sweep} --state new-journal", f"{balance} list.txt":
+        assert "ever used" not in business.run(command).stderr
 
 
 def test_a_sweep_that_cannot_begin_names_the_cause_and_pays_nothing(on_evm, subtests):

@@ -88,6 +88,17 @@ def test_changed_seed_data_fails_a_reconciliation_which_still_shows_thefts_and_k
     assert json.loads(state.read_text())["chains"] == before
 
 
+def test_a_reconciliation_fails_if_no_wallet_of_a_file_without_addresses_was_ever_used(on_evm):
+    fund(on_evm)
+    on_evm.ledger.deposit(on_evm.deposit_address("0042"), dollars=50)
+    for text, words in ("42\n", "No wallet in the file was ever used"), ("0042\n43.0\n", "by a spreadsheet"):
+        on_evm.trial.write("list.txt", text)
+        assert words in found(on_evm.reconcile(f"--deposits list.txt {PAYOUTS}", 1), "not_checked")[0]
+    on_evm.trial.write("list.txt", "0042\n0043\n")
+    for deposits in "list.txt", "41-43":
+        assert not on_evm.reconcile(f"--deposits {deposits} {PAYOUTS}")["findings"]
+
+
 def test_a_balance_refuses_changed_seed_data_and_accepts_a_deposit_wallet_that_the_rules_name(on_evm):
     address, balance = on_evm.deposit_address("0042"), f"renclave balance --deposits list.csv {on_evm.node} {PAYOUTS}"
     on_evm.trial.write("list.csv", f"customer,deposit_address\n42,{address}\n")

@@ -25,6 +25,7 @@ struct DepositListTests {
             "\"Customer ID\"\n\"1042\"\n\"=\"\"1043\"\"\"", "seed_data_base64\nMTA0Mg==\nMTA0Mw==",
             "sep=;\nDeposits in May;;\ncustomer;asset;chain\n1042;USDC;Base\n 1043 ;USDC;Base",
             "customer;id\n1042;1\n1043;2",
+            "id,user_id,created_at\n1,1042,2020-12-02 10:00:00\n2,1043,2020-12-03 11:30:00",
         ])
     func same(text: String) throws {
         #expect(try read(text) == customers)
@@ -59,8 +60,8 @@ struct DepositListTests {
         arguments: [
             ("\"1042\"", Deposit.Oddity?.some(.quoted)), ("1042,50", .severalCells), ("1042 50", .severalCells),
             ("0x8D9001D32C6a703d95921a77115050F33DD823D3", .address), ("TMqUbiSRPKYmUy1QVw97n7M4wRmcuYsAYZ", .address),
-            ("8vaBrG8f6JDhr8FNpEZkYniJ7im6wFw5JKN95n4aq4BT", .address), ("1042.0", .reformattedNumber),
-            ("1.2E+11", .reformattedNumber), ("#1042", .commented), ("10\u{200B}42", .invisible), ("Acme Ltd", nil),
+            ("8vaBrG8f6JDhr8FNpEZkYniJ7im6wFw5JKN95n4aq4BT", .address),
+            ("#1042", .commented), ("10\u{200B}42", .invisible), ("Acme Ltd", nil),
             ("ann@example.com", nil), ("9f3a1c1b2d4e5f619f3a1c1b2d4e5f61", nil),
         ])
     func oddities(line: String, oddity: Deposit.Oddity?) throws {

@@ -93,6 +93,20 @@ extension Reconciliation {
         return versionsInPeriod.reversed().flatMap(\.namedWallets).filter { seen.insert(Scope.Wallet($0)).inserted }
     }
 
+    /// The addresses that the run has seen with money or a transaction; nil unless it has read them all.
+    package var addressesInUse: Set<String>? {
+        guard !chains.isEmpty else { return nil }
+        var used: Set<String> = []
+        for books in chains {
+            guard let history = books.history, history.gaps.unread.isEmpty else { return nil }
+            for state in [history.opening, history.closing] {
+                used.formUnion(state.balances.filter { $0.value != .zero }.keys.map(\.address))
+            }
+            used.formUnion(history.executions.flatMap(\.holdings).map(\.address))
+        }
+        return used
+    }
+
     /// When the enclave first had each sealed wallet, in its rules or for a signature. Its key can be imported, and so
     /// have a past. A wallet is left out unless the logs show the loading of the first version that names it.
     func adoptions(on chain: ChainName) -> [String: Int64] {

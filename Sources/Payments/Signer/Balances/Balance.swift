@@ -84,6 +84,21 @@ extension Nodes {
         return amount
     }
 
+    /// Whether it has a history on the chain, or holds one of the assets. On EVM chains and Tron, receiving a token
+    /// leaves no history.
+    func wasUsed(_ address: Address, for assets: [Currency]) async throws(SignerError) -> Bool {
+        let hasHistory: Bool = try await withFailover { node throws(SignerError) in
+            switch network.family {
+            case .solana: try await node.history(of: address.bytes, reaching: 0)?.isEmpty == false
+            case .tron: try await node.account(address.bytes) != nil
+            default: try await node.hasSent(from: address.bytes)
+            }
+        }
+        if hasHistory { return true }
+        for asset in assets where try await requireBalance(of: asset, heldBy: address) != .zero { return true }
+        return false
+    }
+
     func balances(
         of address: Address, named wallet: String?, _ names: ChainNames, inFlight: AmountsInFlight?,
         patience: NodePatience, where isWanted: (Currency) -> Bool = { _ in true }
@@ -109,6 +124,11 @@ extension Nodes {
 }
 
 extension Node {
+    fileprivate func hasSent(from bytes: [UInt8]) async throws(SignerError) -> Bool {
+        guard let sender = try? EthereumAddress(bytes) else { return false }
+        return try await count(of: sender, at: .latest) > 0
+    }
+
     fileprivate func evmBalance(of asset: Currency, heldBy bytes: [UInt8]) async throws(SignerError) -> Amount? {
         guard let holder = try? EthereumAddress(bytes) else { return nil }
         guard let contract = asset.contract else { return try await balance(of: holder, at: .latest) }

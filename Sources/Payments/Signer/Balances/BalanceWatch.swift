@@ -76,6 +76,21 @@ extension ChainReader {
         return balances
     }
 
+    /// Whether any of these addresses has a history on the chain. It doesn't look at their balances.
+    package func hasHistory(ofAny addresses: [String]) async throws -> Bool {
+        let chain: ChainName
+        do { chain = try await name() } catch { throw CommandFailure.failed(error.sentence) }
+        for text in addresses {
+            guard let address = chain.address(written: text) else { throw CommandFailure.forged }
+            do {
+                if try await patience.retrying({ try await nodes.wasUsed(address, for: []) }) { return true }
+            } catch {
+                throw CommandFailure.failed(SignerError(error).sentence, hint: "Run the command again.")
+            }
+        }
+        return false
+    }
+
     private func balances(
         of wallets: ArraySlice<WalletSource>, _ names: ChainNames, provenBy client: WalletClient,
         inFlight: [Address: AmountsInFlight]?

@@ -26,11 +26,3 @@ extension Deposit {
         }
     }
 }
-
-extension DepositList {
-    /// Whether it has wallets, and none of them shows a sign of use.
-    package func isUnused(in results: [SweepResult]) -> Bool {
-        let others = Set(results.lazy.filter { !$0.isUnused }.map(\.data))
-        return !deposits.isEmpty && !deposits.contains { others.contains($0.data) }
-    }
-}

@@ -84,6 +84,13 @@ struct DepositSweep: Sendable {
         }
     }
 
+    /// Asks only the chain, because the journal may be new.
+    mutating func readUse() async throws {
+        let (nodes, address, assets) = (route.chain.context.nodes, payer.address, route.names.heldAssets)
+        let isUsed = try await route.patience.retrying { try await nodes.wasUsed(address, for: assets) }
+        result.isUnused = !isUsed
+    }
+
     /// Finds its claim. A sweep that has nothing to request yet needs no admission, but its claim counts.
     mutating func price() async {
         let patience = route.patience

@@ -36,6 +36,7 @@ struct SweepRun {
         self.busy = busy
     }
 
+    private var isQuery: Bool { route.order.onlyAddresses || route.order.onlyUse }
     private var isOnePass: Bool { route.order.timeout == 0 }
 
     /// Sweeps in the order of ``SweepRank``, until each deposit is mined, is left or has failed.
@@ -51,7 +52,7 @@ struct SweepRun {
         for some in deposits.pages(of: Self.batchSize) {
             var ended: [WrittenJSON] = []
             for sweep in try await runBatch(of: some, onlySurveying: !isOneBatch) {
-                if isOneBatch || route.order.onlyAddresses || sweep.phase == .over {
+                if isOneBatch || isQuery || sweep.phase == .over {
                     ended.append(sweep.result.written)
                 } else {
                     open.append((sweep.result.data, sweep.rank, sweep.result.written))
@@ -82,7 +83,11 @@ struct SweepRun {
         }
         var found: [Payer] = []
         for data in deposits { found.append(try await route.deposit(data)) }
-        guard !route.order.onlyAddresses else { return found.map { DepositSweep(of: $0, on: route) } }
+        guard !isQuery else {
+            var answers = found.map { DepositSweep(of: $0, on: route) }
+            for place in answers.indices where route.order.onlyUse { try await answers[place].readUse() }
+            return answers
+        }
         let rules = try await route.chain.context.rules.recent()
         // A top-up that only the audit log has must be known before any coins are counted.
         if !onlySurveying { await route.readAuditLog() }

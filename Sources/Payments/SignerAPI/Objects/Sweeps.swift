@@ -19,6 +19,7 @@ package struct SweepOrder: APIObject {
     package var caller: String?
     package var timeout: Int64?
     package var onlyAddresses = false
+    package var onlyUse = false
 
     package static let members: [Member<Self>] = [
         Member(\.symbol, "symbol", Forms.term, "The asset, by its symbol in the rules."),
@@ -39,6 +40,9 @@ package struct SweepOrder: APIObject {
             \.timeout, "timeout", Forms.count.optional,
             "How many seconds to wait for blocks, approvals and the node. Defaults to 3600, and is at most a day."),
         Member(\.onlyAddresses, "only_addresses", TrueOrAbsent(), "Report each wallet's address, and sweep nothing."),
+        Member(
+            \.onlyUse, "only_use", TrueOrAbsent(),
+            "Sweep nothing, and set `unused` for each wallet that has no history on the chain and holds no asset."),
     ]
 
     package init() {}
@@ -103,7 +107,9 @@ package struct SweepResult: APIObject {
         Member(\.left, "left", Text().optional, "The amount that was left in the wallet on purpose, with its symbol."),
         Member(\.reason, "reason", Text().optional, "Why: `below_minimum`, `below_fee` or an error reason."),
         Member(\.explanation, "explanation", Text().optional, "The same, for people."),
-        Member(\.isUnused, "unused", TrueOrAbsent(), "True if it's empty, and the journal has no sweep of it."),
+        Member(
+            \.isUnused, "unused", TrueOrAbsent(),
+            "True if it's empty, and the journal has no sweep of it. With `only_use`, the chain decides."),
     ]
 
     package init() {}

@@ -77,9 +77,9 @@ struct AuditReconcileCommand: ToolCommand {
             session: session)
         let deposits = try scope.wallets.addDeposits(to: &result, in: session)
         let reach = try await sources.add(to: &result)
-        var refusal: CommandFailure?
-        if let deposits { refusal = scope.wallets.compare(deposits, in: &result, nodes: nodes, on: session.output) }
         await result.run(withLogsUntil: reach)
+        var refusal: CommandFailure?
+        if let deposits { refusal = await scope.wallets.check(deposits, in: &result, nodes: nodes, on: session.output) }
         try show(result, on: session.output)
         let isTold = await tell(result, of: manifest, to: chat, on: session.output)
         try files.write(result, ofQuorum: manifest.manifest.namespace.name)

@@ -18,12 +18,14 @@ import Signer
 struct ReconcileWalletOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Also check the deposit wallets in this file, as renclave sweep reads it.", valueName: "file"),
+            "Also check the deposit wallets in this file or range, as for renclave sweep.", valueName: "file"),
         completion: .file())
     var deposits: String?
 
     @Option(help: ArgumentHelp("The seed type of the deposit wallets.", valueName: "text"))
     var depositType = "deposit"
+
+    @Flag(help: TableOptions.exactHelp) var exact = false
 
     @OptionGroup var table: TableOptions
     @OptionGroup var caller: CallerOptions
@@ -42,10 +44,10 @@ struct ReconcileWalletOptions: ParsableArguments {
         try Set(scopePaths + logs.compactMap(ScopeFile.path(besideLog:))).sorted().map { try ScopeFile($0) }
     }
 
-    /// - Returns: the file, which must be compared once the enclave has given its addresses.
+    /// - Returns: the file, which must be checked after the run.
     func addDeposits(to result: inout Reconciliation, in session: CommandSession) throws -> DepositList? {
         guard let deposits else { return nil }
-        let list = try table.deposits(in: deposits, terms: [depositType], in: session)
+        let list = try table.deposits(in: deposits, terms: [depositType], isExact: exact, in: session)
         for deposit in list.deposits {
             result.scope.require(deposit: WalletSource(seedType: depositType, seedData: deposit.data))
         }
@@ -64,23 +66,38 @@ struct ReconcileWalletOptions: ParsableArguments {
     /// and the state stays where it is, so that the right ones miss no block.
     ///
     /// - Returns: why the file is refused.
-    func compare(
+    func check(
         _ list: DepositList, in result: inout Reconciliation, nodes: [ChainReader], on output: CommandOutput
-    ) -> CommandFailure? {
+    ) async -> CommandFailure? {
         // A missing address has a finding of its own, which also holds the state.
-        let networks = Set(nodes.map(\.network))
-        guard let deposits, list.hasAddresses, let derived = result.scope.depositAddresses(on: networks) else {
-            return nil
-        }
-        let ofType = derived.filter { $0.origin.type == depositType }.map {
-            (data: $0.origin.data, address: $0.address)
-        }
+        guard let deposits, let derived = addresses(in: result.scope, on: Set(nodes.map(\.network))) else { return nil }
         do {
-            result.scope.isListConfirmed = try list.compare(on: output, with: ofType) == .everyRow
+            let confirmation = try list.compare(on: output, with: derived)
+            result.scope.isListConfirmed = confirmation == .everyRow
+            guard let used = result.addressesInUse else { return nil }
+            let scope = result.scope
+            let warning = try await list.requireUse(unless: confirmation) { wallets in
+                let asked = Set(wallets)
+                if derived.contains(where: { asked.contains($0.data) && used.contains($0.address) }) { return true }
+                for node in nodes {
+                    let own = (addresses(in: scope, on: [node.network]) ?? []).filter { asked.contains($0.data) }
+                    if try await node.hasHistory(ofAny: own.map(\.address)) { return true }
+                }
+                return false
+            }
+            if let warning { output.remark("Warning: \(warning)") }
             return nil
         } catch {
-            result.report(Finding(.interrupted, "\(deposits.quoted) may list the wrong wallets. \(error.sentence)"))
-            return error
+            let failure = error as? CommandFailure ?? .failed("Their history couldn't be read.")
+            result.report(Finding(.interrupted, "\(deposits.quoted) may list the wrong wallets. \(failure.sentence)"))
+            return failure
+        }
+    }
+
+    /// Those of the listed wallets; nil if one is missing.
+    private func addresses(in scope: Scope, on networks: Set<Network>) -> [(data: String, address: String)]? {
+        scope.depositAddresses(on: networks)?.filter { $0.origin.type == depositType }.map {
+            (data: $0.origin.data, address: $0.address)
         }
     }
 }

@@ -19,6 +19,8 @@ import TextFormats
 
 /// `renclave balance`
 struct BalanceCommand: ToolCommand {
+    private typealias DepositBalance = (data: String, balance: ReportedBalance)
+
     static let configuration = CommandConfiguration(
         commandName: "balance", abstract: "Show wallet balances and payments in flight.",
         discussion: """
@@ -31,11 +33,14 @@ struct BalanceCommand: ToolCommand {
         examples: ["renclave balance --node base=URL --node solana=URL", "renclave balance --json"])
 
     @Option(
-        help: ArgumentHelp("A file of deposit wallets, as for renclave sweep.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("A file or a range of deposit wallets, as for renclave sweep.", valueName: "file"),
+        completion: .file())
     var deposits: String?
 
     @Option(help: ArgumentHelp("The seed type of the deposit wallets. (default: deposit)", valueName: "text"))
     var depositType: String?
+
+    @Flag(help: TableOptions.exactHelp) var exact = false
 
     @OptionGroup var table: TableOptions
     @OptionGroup var source: JournalSourceOptions
@@ -45,8 +50,8 @@ struct BalanceCommand: ToolCommand {
 
     func validate() throws {
         try table.validate(file: deposits, option: "--deposits")
-        guard deposits != nil || depositType == nil else {
-            throw ValidationError("--deposit-type requires --deposits.")
+        guard deposits != nil || depositType == nil && !exact else {
+            throw ValidationError("\(exact ? "--exact" : "--deposit-type") requires --deposits.")
         }
         guard source.running.signer == nil || node.node.isEmpty && node.nodeRate.isEmpty else {
             throw ValidationError("Use either --signer or --node.")
@@ -89,6 +94,7 @@ struct BalanceCommand: ToolCommand {
         }
         let rules = try await access.rulesInForce(in: session)
         let list = try await depositList(under: rules, on: chains, in: session)
+        if let list, !list.hasAddresses { _ = try list.compare(on: session.output, with: []) }
         let wallets = try wallets(of: list?.deposits ?? [], in: session)
         let location = try JournalOptions.location(named: source.state, in: session)
         // A machine without a signer has no journal in the usual place.
@@ -96,21 +102,42 @@ struct BalanceCommand: ToolCommand {
             source.state == nil ? try? JournalReader(at: $0) : try JournalReader(at: $0)
         }
         return try await access.withClient(in: session) { client in
-            var balances: [Balance] = []
+            var balances: [[Balance]] = []
             var progress = WalletProgress()
             for chain in chains {
-                balances += try await chain.balances(
+                let found = try await chain.balances(
                     under: rules, deposits: wallets, provenBy: client, journal: journal
                 ) {
                     progress.show($0, of: $1, on: session.output)
                 }
+                balances.append(found)
             }
-            let reported = BalanceList(balances)
-            if let list, list.hasAddresses {
-                _ = try list.compare(on: session.output, with: addresses(in: reported.balances, under: rules))
+            if let list {
+                let read = balances.map { depositBalances(in: BalanceList($0).balances, under: rules) }
+                try await check(list, against: read, of: chains, on: session.output)
             }
-            return reported
+            return BalanceList(balances.flatMap(\.self))
         }
+    }
+
+    /// - Parameter read: for each chain.
+    private func check(
+        _ list: DepositList, against read: [[DepositBalance]], of chains: [ChainReader], on output: CommandOutput
+    ) async throws {
+        let all = read.flatMap(\.self)
+        let confirmation = try list.compare(on: output, with: all.map { ($0.data, $0.balance.address) })
+        let warning = try await list.requireUse(unless: confirmation) { wallets in
+            let asked = Set(wallets)
+            // A balance that couldn't be read fails the command with its own error.
+            if all.contains(where: { asked.contains($0.data) && $0.balance.balance != "0" }) { return true }
+            for (chain, rows) in zip(chains, read) {
+                var seen: Set<String> = []
+                let addresses = rows.filter { asked.contains($0.data) }.map(\.balance.address)
+                if try await chain.hasHistory(ofAny: addresses.filter { seen.insert($0).inserted }) { return true }
+            }
+            return false
+        }
+        if let warning { output.remark("Warning: \(warning)") }
     }
 
     private var type: String { depositType ?? "deposit" }
@@ -123,19 +150,17 @@ struct BalanceCommand: ToolCommand {
         for chain in chains {
             if let name = try? await chain.name() { terms += [name.word, name.id, name.description] }
         }
-        return try table.deposits(in: deposits, terms: terms, in: session)
+        return try table.deposits(in: deposits, terms: terms, isExact: exact, in: session)
     }
 
     /// A deposit wallet that the rules name is listed under that name.
-    private func addresses(
-        in balances: [ReportedBalance], under rules: SigningRules
-    ) -> [(data: String, address: String)] {
-        balances.compactMap { balance -> (data: String, address: String)? in
-            if let data = balance.seedData { return (data, balance.address) }
+    private func depositBalances(in balances: [ReportedBalance], under rules: SigningRules) -> [DepositBalance] {
+        balances.compactMap { balance -> DepositBalance? in
+            if let data = balance.seedData { return (data, balance) }
             guard let name = balance.wallet, let origin = rules.wallet(named: name)?.origin,
                 origin == WalletSource(seedType: type, seedData: origin.data).origin
             else { return nil }
-            return (origin.data, balance.address)
+            return (origin.data, balance)
         }
     }
 

@@ -1,19 +1,32 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import ArgumentParser
 package import CommandKit
 package import PaymentLists
 import QuotedText
 package import Session
+import Tables
 
 extension TableOptions {
-    /// Reads a file of deposit wallets. Before a command relies on it, it must ``DepositList/compare(on:with:)`` it.
+    /// For the flag that sets `isExact`.
+    package static var exactHelp: ArgumentHelp {
+        "Accept seed data as it is, even if it looks like a mistake or no wallet was ever used."
+    }
+
+    /// Reads a file of deposit wallets, or a range. Before a command relies on it, it must call
+    /// ``DepositList/compare(on:with:)``, and before it succeeds, ``DepositList/requireUse(unless:hasUsedWallet:)``.
     ///
     /// - Parameter terms: what other columns may repeat.
     package func deposits(
-        in file: String, terms: [String], in session: CommandSession
+        in file: String, terms: [String], isExact: Bool, in session: CommandSession
     ) throws(CommandFailure) -> DepositList {
-        let list = try DepositList(file: contents(of: file, in: session), choices: choices(), terms: terms)
+        if !MemberFiles.exists(file), let range = try DepositList(range: file) {
+            guard try choices().isEmpty else { throw .misuse("A range has no columns. Remove the options for them.") }
+            return range
+        }
+        let list = try DepositList(
+            file: contents(of: file, in: session), choices: choices(), terms: terms, isExact: isExact)
         if let heading = list.heading { session.output.remark("Reading seed data from the column \(heading.shown).") }
         if list.deposits.isEmpty { session.output.remark("Warning: \(file.quoted) lists no deposits.") }
         return list
@@ -24,7 +37,7 @@ extension DepositList {
     /// Compares the file's addresses with the enclave's, and warns about rows that have none.
     ///
     /// - Parameter derived: each wallet's seed data with its address, once for each chain.
-    /// - Throws: if the address in a row isn't that of its seed data, which then names the wrong wallet.
+    /// - Throws: if seed data may name the wrong wallet. That can also happen in a file without addresses.
     package func compare(
         on output: CommandOutput, with derived: [(data: String, address: String)]
     ) throws(CommandFailure) -> Confirmation {

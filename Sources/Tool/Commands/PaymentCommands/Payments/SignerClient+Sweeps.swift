@@ -7,6 +7,23 @@ import SignerAPI
 import SignerClient
 
 extension SignerClient {
+    /// Asks the chain about ever more wallets at a time, because one of the first is usually in use.
+    func hasUsedWallet(
+        among wallets: [String], of order: SweepOrder, remarkingOn output: CommandOutput
+    ) async throws -> Bool {
+        var query = order
+        query.onlyUse = true
+        var (rest, count) = (wallets[...], 8)
+        while !rest.isEmpty {
+            query.deposits = Array(rest.prefix(count))
+            let found = try await results(of: query, remarkingOn: output) { _ in }
+            if found.contains(where: { !$0.isUnused }) { return true }
+            rest = rest.dropFirst(count)
+            count *= 2
+        }
+        return false
+    }
+
     /// Starts a sweep's job, and follows it to its end.
     ///
     /// - Parameter report: gets each result once, as soon as the signer has it.

@@ -56,13 +56,14 @@ struct SweepCommand: ToolCommand {
     @Option(
         name: [.long, .customLong("deposits")],
         help: ArgumentHelp(
-            "A file with the seed data of one wallet per line, or a table with a customer column.", valueName: "file"),
+            "A file with the seed data of one wallet per line, a table with a customer column, or a range such as "
+                + "1-5000.", valueName: "file"),
         completion: .file())
     var file: String?
 
     @OptionGroup var table: TableOptions
 
-    @Flag(help: "Accept seed data that looks like a mistake, such as an address, even if its wallet is unused.")
+    @Flag(help: TableOptions.exactHelp)
     var exact = false
 
     @Option(help: ArgumentHelp("The name of the wallet that receives the deposits.", valueName: "wallet"))
@@ -114,7 +115,8 @@ struct SweepCommand: ToolCommand {
         try node.apply(to: &options, waiting: patience.waiting, in: session)
         let named = chain.flatMap { ChainName($0) } ?? (options.chains.count == 1 ? options.chains[0].chain : nil)
         let terms = [symbol, type] + (named.map { [$0.word, $0.id, $0.description] } ?? [])
-        let list = try file.map { try table.deposits(in: $0, terms: terms, in: session) }
+        let list = try file.map { try table.deposits(in: $0, terms: terms, isExact: exact, in: session) }
+        if let list, !list.hasAddresses { _ = try list.compare(on: session.output, with: []) }
         let given = try deposits(and: list)
         var order = SweepOrder {
             $0.symbol = symbol
@@ -169,10 +171,13 @@ struct SweepCommand: ToolCommand {
         if namesOthers { try await signer.nameWaitingPayments(on: session.output) { !steps.contains($0.id) } }
         let misreadings = exact ? [] : Deposit.failMisread(given, in: &results)
         try report(results, on: session.output)
-        if let list, confirmation == .noRow, misreadings.isEmpty, list.isUnused(in: results) {
-            session.output.remark(
-                "Warning: No wallet in the file holds \(symbol) or was swept before. If customers have paid, the seed "
-                    + "data may be wrong. To have it checked, add a deposit_address column.")
+        if let list, misreadings.isEmpty {
+            let used = Set(results.lazy.filter { !$0.isUnused }.map(\.data))
+            let warning = try await list.requireUse(unless: confirmation) { wallets in
+                if wallets.contains(where: used.contains) { return true }
+                return try await signer.hasUsedWallet(among: wallets, of: order, remarkingOn: session.output)
+            }
+            if let warning { session.output.remark("Warning: \(warning)") }
         }
         for sentence in misreadings { session.output.failure(.failed(sentence)) }
         return results.contains { [.failed, .pending].contains($0.state) } ? .failed : .done
