@@ -44,7 +44,7 @@ def test_nothing_that_could_decide_a_payment_is_dropped_from_a_list_or_a_request
     assert payer.signer.ask("payments?dry_run=true", order)[1]["reason"] == "unknown_field"
     assert payer.signer.ask("payments", order, **{"Idempotency-Key": "other"})[1]["reason"] == "unknown_field"
     assert len(payer.gateway.signed) == 2
-    options = "--ignore 'Payment Status'", "--column Memo=note"
+    options = "--accept 'Payment Status=Pending'", "--column Memo=note"
     assert all(option in said for option in options)
     send(payer, f"--file list.csv {' '.join(options)}")
     assert payer.dollars(ANN) == 19 * DOLLAR and payer.payment("last")["note"] == "rent"
@@ -79,7 +79,7 @@ def test_the_list_of_another_product_is_paid_or_refused_with_the_column_that_it_
     payer.start().mint()
     send_list(payer, f"Reference,Address,Amount,Currency\nc1,{ANN},120.50,USD\nc2,{BEN},0.25,ETH\n")
     said = send_list(payer, f"token_type,token_address,receiver,amount,id\nerc20,{TOKEN},{ANN},5,\n", 1).stderr
-    assert "no column for id" in said and '"receiver"' in said and "payment_id" in said
+    assert "The id column is empty." in said
     header = "token_type,token_address,receiver,amount,currency,payment_id\n"
     assert f'specifies the token "{BEN}"' in send_list(payer, header + f"erc20,{BEN},{ANN},5,USD,s1\n", 1).stderr
     send_list(payer, header + f"erc20,{TOKEN},{ANN},5,USD,s1\nnative,,{BEN},0.5,ETH,s2\n")

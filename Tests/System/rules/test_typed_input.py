@@ -233,7 +233,8 @@ def test_a_table_with_bad_rows_names_them_all_and_adds_no_one(author):
     author.trial.write("table.csv", f"name,address,chain\nBen,{BEN},\nFar,{other[4]},Ethereum\n")
     assert re.search("(?s)chain column is empty.*No rule applies", author.refuses("add recipient --table table.csv"))
     author.trial.write("table.csv", f"Supplier;Address;Status\nBen;{BEN};blocked\n")
-    assert "--ignore Status" in author.refuses("add recipient --table table.csv --column Supplier=name")
+    shown = author.refuses("add recipient --table table.csv --column Supplier=name --accept Status=active")
+    assert '"blocked" (row 2)' in shown and "--ignore" not in shown
 
 
 def test_a_table_for_several_chains_joins_the_rules_of_each_and_can_be_repeated(author):
