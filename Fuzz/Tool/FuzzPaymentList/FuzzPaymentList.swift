@@ -20,6 +20,13 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if let list = try? PaymentList(file: bytes, choices: ColumnChoices(ignoring: ["b"], meanings: ["a=to"])) {
         check(list)
     }
+    if let choices = try? ColumnChoices(ignoring: [], meanings: [], accepting: ["c=d", "c=<number>"]),
+        let list = try? PaymentList(file: bytes, choices: choices, asset: "USDC")
+    {
+        check(list)
+        precondition(list.rows.allSatisfy { $0.amount.uppercased().hasSuffix(" USDC") }, "another asset is paid")
+    }
+    _ = try? RecipientTable(file: bytes, choices: ColumnChoices(), chain: nil)
     return 0
 }
 

@@ -31,9 +31,19 @@ package struct AmountUnit {
 
     /// nil unless it is the code of a national currency, such as `USD`.
     package init?(fiat code: String) {
-        guard Self.fiat.contains(code) else { return nil }
-        self.code = code
+        guard Self.fiat.contains(code.uppercased()) else { return nil }
+        self.code = code.uppercased()
     }
+
+    /// The asset in a heading such as `Amount (USDC)` or `net_usdc`. `USD`, `USDC.e` and `Bridged USDC` name none.
+    package static func asset(in heading: String) -> String? {
+        let words = heading.uppercased().split { $0.isWhitespace || "()[]_".contains($0) }.map(String.init)
+        let rest = words.filter { !["AMOUNT", "VALUE", "TOTAL", "NET", "GROSS", "PAY", "DUE", "IN"].contains($0) }
+        return rest.count == 1 && symbols.contains(rest[0]) && !fiat.contains(rest[0]) ? rest[0] : nil
+    }
+
+    /// The token that a hint proposes for amounts in this national currency.
+    package var usualToken: String? { ["USD": "USDC", "EUR": "EURC"][code] }
 
     /// Whether it counts this asset. Dollars also count a dollar stablecoin, such as USDC.
     package func counts(_ symbol: String) -> Bool {

@@ -4,41 +4,65 @@
 import QuotedText
 package import Session
 
-/// What a person has said about the columns of a table, with `--ignore` and `--column`.
+/// What a person has said about the columns of a table, with `--column`, `--accept`, `--ignore` and `--asset`.
 package struct ColumnChoices: Sendable {
     /// What to do with one column.
     package enum Choice: Equatable, Sendable {
         case ignored
         /// In lower case, without punctuation.
         case meaning(String)
+        /// It may have certain values.
+        case accepted
     }
 
-    private var choices: [(heading: String, choice: Choice)] = []
+    /// In `--accept`, it stands for every number.
+    static let anyNumber = "<number>"
+
+    private var choices: [(heading: String, choice: Choice, value: String)] = []
+    /// The symbol for all amounts.
+    package var asset: String?
 
     /// No choices.
     package init() {}
 
-    /// - Parameter meanings: each as `HEADING=MEANING`.
-    package init(ignoring ignored: [String], meanings: [String]) throws(CommandFailure) {
-        choices = ignored.map { ($0.trimmed, .ignored) }
+    /// - Parameters:
+    ///   - meanings: each as `HEADING=MEANING`.
+    ///   - values: each as `HEADING=VALUE`.
+    package init(ignoring ignored: [String], meanings: [String], accepting values: [String] = []) throws(CommandFailure)
+    {
         for text in meanings {
             guard let mark = text.lastIndex(of: "=") else { throw .misuse("--column must be HEADING=MEANING.") }
-            choices.append((String(text[..<mark]).trimmed, .meaning(String(text[mark...]).lettersAndDigits)))
+            add(.meaning(String(text[mark...]).lettersAndDigits), for: String(text[..<mark]).trimmed)
         }
+        for text in values {
+            guard let mark = text.firstIndex(of: "=") else { throw .misuse("--accept must be HEADING=VALUE.") }
+            add(.accepted, for: String(text[..<mark]).trimmed, value: String(text[mark...].dropFirst()))
+        }
+        for heading in ignored { add(.ignored, for: heading.trimmed) }
+    }
+
+    mutating func add(_ choice: Choice, for heading: String, value: String = "") {
+        choices.append((heading, choice, value))
     }
 
     package var isEmpty: Bool { choices.isEmpty }
 
     /// As they can be pasted into a command.
-    var options: [String] { choices.map { Self.option($0.choice, for: $0.heading) } }
+    var options: String {
+        let ofAsset = asset.map { ["--asset \($0.shellWord)"] } ?? []
+        return (choices.map { Self.option($0.choice, for: $0.heading, value: $0.value) } + ofAsset)
+            .joined(separator: " ")
+    }
 
     /// An option, ready to paste.
-    package static func option(_ choice: Choice, for heading: String) -> String {
+    package static func option(_ choice: Choice, for heading: String, value: String = "") -> String {
         // Punctuation is optional, so a heading with a line break can be typed without it.
-        let typed = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-") ? heading : heading.lettersAndDigits
+        let isPlain = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-") && !heading.contains("=")
+        let typed = isPlain ? heading : heading.lettersAndDigits
         return switch choice {
         case .ignored: "--ignore \(typed.shellWord)"
         case .meaning(let meaning): "--column \("\(typed)=\(meaning)".shellWord)"
+        case .accepted: "--accept \("\(typed)=\(value.typable)".shellWord)"
         }
     }
 
@@ -50,15 +74,26 @@ package struct ColumnChoices: Sendable {
     /// By the place of the column.
     package func applied(to header: SavedTable.Row) -> [Int: Choice] {
         var applied: [Int: Choice] = [:]
-        for (heading, choice) in choices {
+        for (heading, choice, _) in choices {
             for place in Self.places(of: heading, in: header) { applied[place] = choice }
         }
         return applied
     }
 
+    /// The values that `--accept` gives for each column, in lower case.
+    func acceptedValues(under header: SavedTable.Row) -> [Int: Set<String>] {
+        var values: [Int: Set<String>] = [:]
+        for case (let heading, .accepted, let value) in choices {
+            for place in Self.places(of: heading, in: header) {
+                values[place, default: []].insert(value.typable.lowercased())
+            }
+        }
+        return values
+    }
+
     /// - Parameter listed: the meanings, for the error.
     package func requireMeanings(among known: [String], listed: String) throws(CommandFailure) {
-        for case (let heading, .meaning(let meaning)) in choices where !known.contains(meaning) {
+        for case (let heading, .meaning(let meaning), _) in choices where !known.contains(meaning) {
             throw .misuse("In --column, the meaning of \(heading.shown) must be \(listed).")
         }
     }
@@ -67,7 +102,7 @@ package struct ColumnChoices: Sendable {
     package func requireApplicable(to header: SavedTable.Row) throws(CommandFailure) {
         if let flaw = header.flaw { throw .failed("The header in row \(header.number) cannot be read. \(flaw)") }
         let applied = applied(to: header)
-        for (heading, choice) in choices {
+        for (heading, choice, _) in choices {
             let places = Self.places(of: heading, in: header)
             guard !places.isEmpty else {
                 throw .misuse("The list has no column \(heading.shown). Its headings are \(header.listed).")

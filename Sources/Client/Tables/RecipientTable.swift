@@ -19,10 +19,11 @@ package struct RecipientTable {
         package let memo: String?
     }
 
-    private enum Column: String, CaseIterable {
+    private enum Column: String, ColumnRole {
         case name, address, chain, memo
 
-        /// In lower case, without spaces and punctuation.
+        static let required = [Self.name, .address]
+
         var headings: [String] {
             switch self {
             case .name: ["name", "recipientname", "suppliername", "vendorname"]
@@ -30,6 +31,23 @@ package struct RecipientTable {
             case .chain: ["chain", "chainid", "network", "blockchain"]
             case .memo: ["memo", "destinationtag"]
             }
+        }
+
+        var remark: String { "" }
+
+        func isNamed(by heading: String) -> Bool { headings.contains(heading.lettersAndDigits) }
+
+        func rivals(among columns: [ColumnSample]) -> [ColumnSample] { columns }
+
+        func rank(of column: ColumnSample) -> Int? {
+            let fits =
+                switch self {
+                case .name: HarmlessHeadings.isPayee(column.heading)
+                case .address: column.hasOnly(\.isPayableAddress)
+                case .chain: column.hasOnly { !$0.isQuantity && RecipientTable.chain(named: $0) != nil }
+                case .memo: false
+                }
+            return fits ? 0 : nil
         }
     }
 
@@ -45,14 +63,25 @@ package struct RecipientTable {
     /// - Parameter chain: for rows that don't name one. A row that names another is a fault.
     /// - Throws: if the file has no clear header, an unclear column, or no rows.
     package init(file: [UInt8], choices: ColumnChoices, chain: ChainWord?) throws(CommandFailure) {
-        (start, places) = try Self.header(in: SavedTable.utf8(of: file), choices: choices)
+        let text = try SavedTable.utf8(of: file)
+        guard let layout = try TableLayout<Column>.find(in: text, choices: choices, mostRows: Self.mostRows) else {
+            throw .failed(
+                "The table has no header row with the columns name and address.",
+                hint: "Add name,address as the first row, or name your own headings with --column HEADING=name and "
+                    + "--column HEADING=address.")
+        }
+        start = layout.start
+        places = layout.places
         for row in start.above where row.cells.contains(where: Self.resemblesAddress) {
             faults.append(.init(row: row.number, "This row looks like a recipient, but it is above the header."))
         }
-        let written = Array(start.table.prefix(Self.mostRows + 1))
+        let written = layout.rows
         guard !written.isEmpty else { throw .failed("The table has no recipients below its header.") }
         guard written.count <= Self.mostRows else { throw .failed("The table has more than \(Self.mostRows) rows.") }
-        try requireClearColumns(in: written, choices: choices)
+        let step =
+            "Every row is added, for any asset of its rules, so first delete any that must not be. Name a memo that "
+            + "payments need with --column HEADING=memo."
+        if let refusal = try layout.refusal(.init(outcome: "No one was added.", step: step)) { throw refusal.failure }
         let namesChains = written.contains {
             cell(.chain, in: $0) != nil && cell(.address, in: $0)?.hasPrefix("0x") == true
         }
@@ -68,56 +97,6 @@ package struct RecipientTable {
                 faults.append(error)
             }
         }
-    }
-
-    // MARK: Columns
-
-    private static func header(
-        in text: [UInt8], choices: ColumnChoices
-    ) throws(CommandFailure) -> (SavedTable.Start, [Column: Int]) {
-        try choices.requireMeanings(among: Column.allCases.map(\.rawValue), listed: "name, address, chain or memo")
-        for start in SavedTable.possibleStarts(of: text) {
-            let (applied, plain) = (choices.applied(to: start.header), start.header.cells.map(\.lettersAndDigits))
-            func candidates(_ column: Column) -> [Int] {
-                let chosen = plain.indices.filter { applied[$0] == .meaning(column.rawValue) }
-                guard chosen.isEmpty else { return chosen }
-                return plain.indices.filter { applied[$0] == nil && column.headings.contains(plain[$0]) }
-            }
-            guard !candidates(.name).isEmpty, !candidates(.address).isEmpty else { continue }
-            try choices.requireApplicable(to: start.header)
-            var places: [Column: Int] = [:]
-            for column in Column.allCases {
-                let found = candidates(column)
-                guard found.count < 2 else {
-                    throw .failed(
-                        "Both \(start.header[found[0]].shown) and \(start.header[found[1]].shown) could be the "
-                            + "\(column.rawValue) column.",
-                        hint: "Remove one of them, or name it with --ignore HEADING.")
-                }
-                places[column] = found.first
-            }
-            return (start, places)
-        }
-        throw .failed(
-            "The table has no header row with the columns name and address.",
-            hint: "Add name,address as the first row, or name your own headings with --column HEADING=name and "
-                + "--column HEADING=address.")
-    }
-
-    private func requireClearColumns(in rows: [SavedTable.Row], choices: ColumnChoices) throws(CommandFailure) {
-        var unread = UnreadColumn.all(in: start.header, read: places.values, choices: choices)
-        for row in rows where start.flaw(of: row) == nil { unread.record(row) }
-        let step =
-            "Every row is added, for any asset of its rules, so first delete any that must not be. Name a memo that "
-            + "payments need with --column HEADING=memo."
-        let failure = unread.failure("No one was added.", before: step, choices: choices) { column in
-            if column.values.allSatisfy(\.isPayableAddress) {
-                return "If that is the address, use \(column.option(meaning: "address"))"
-            }
-            let areChains = column.values.allSatisfy { !$0.allSatisfy(\.isDigit) && Self.chain(named: $0) != nil }
-            return areChains ? "If that is the chain, use \(column.option(meaning: "chain"))" : nil
-        }
-        if let failure { throw failure }
     }
 
     // MARK: Rows
@@ -167,7 +146,7 @@ package struct RecipientTable {
     }
 
     /// Beside other chains in a column, `Ethereum` means that one chain, and not every EVM chain.
-    private static func chain(named word: String) -> ChainWord? {
+    fileprivate static func chain(named word: String) -> ChainWord? {
         let plain = word.lettersAndDigits
         let known = EVMChain.all.first { $0.word.lettersAndDigits == plain || $0.name.lettersAndDigits == plain }
         return ChainWord(known.map { "\($0.identifier)" } ?? word)

@@ -3,6 +3,7 @@
 
 import ChainNaming
 import Intent
+import TextFormats
 
 /// How the headings and cells of a table are compared.
 extension String {
@@ -12,13 +13,25 @@ extension String {
     package var lettersAndDigits: String { lowercased().filter { $0.isLetter || $0.isNumber } }
 
     /// In lower case. `TransactionId` and `transaction_id` have the same two.
-    var lowercaseWords: [String] {
+    package var lowercaseWords: [String] {
         var spaced = ""
         for character in self {
             if character.isUppercase, spaced.last?.isLowercase == true { spaced.append(" ") }
             spaced.append(character)
         }
         return spaced.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init)
+    }
+
+    /// On one line, and without invisible characters, so that it can be typed.
+    var typable: String {
+        let spaced = split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        return String(String.UnicodeScalarView(spaced.unicodeScalars.filter(\.isVisible)))
+    }
+
+    /// Whether it is a number, perhaps in a currency or accounting format, and not a date.
+    package var isQuantity: Bool {
+        contains(where: \.isDigit) && CellTime(self) == nil
+            && allSatisfy { $0.isDigit || $0.isWhitespace || $0.isCurrencySymbol || ".,'’-−()%".contains($0) }
     }
 
     /// The marks at its start with which people comment out a line, and the text after them.

@@ -3,66 +3,158 @@
 
 import QuotedText
 package import Session
+package import TextFormats
 
-/// A column that no one has given a meaning. It keeps only a few samples of its cells.
+/// A column that no one has given a meaning. Unless its cells are harmless, a person must accept their values.
 package struct UnreadColumn {
-    private static let mostSamples = 4
+    private typealias Cell = (row: Int, text: String)
+
+    private static let mostShown = 8
+    /// More values couldn't be listed in options.
+    private static let mostValues = 200
+    /// Fewer different words may be all that a status has.
+    private static let fewestFreeTexts = 8
 
     package let place: Int
     package let heading: String
-    /// Different values, each with the first row that has it.
-    private var samples: [(row: Int, text: String)] = []
-    private var hasMoreValues = false
-    private let isHarmless: HarmlessHeadings.Test?
-    /// The first cell that fails the test of a known heading.
-    private var failure: (row: Int, text: String)?
+    private let isHarmless: HarmlessHeadings.Test
+    /// In lower case.
+    private let accepted: Set<String>
+    /// The values that are neither harmless nor accepted, each with the first row that has it.
+    private var doubtful: [Cell] = []
+    private var seen: Set<String> = []
+    private var rowCount = 0
+    private var isEmpty = true
 
-    /// The columns of a header that are neither read nor named in an option.
+    /// The columns of a header that are neither read nor ignored.
     ///
-    /// - Parameter test: gives the test for a heading that is harmless in this kind of table only.
+    /// - Parameters:
+    ///   - timesCanStop: whether a time in the past, such as under `Paid on`, may say that its row must be left out.
+    ///   - test: gives the test for a heading that is harmless in this kind of table only.
     package static func all(
-        in header: SavedTable.Row, read: some Sequence<Int>, choices: ColumnChoices,
+        in header: SavedTable.Row, read: some Sequence<Int>, choices: ColumnChoices, now: Moment = .now,
+        timesCanStop: Bool = false,
         test: (_ heading: String, _ place: Int) -> HarmlessHeadings.Test? = { _, _ in nil }
     ) -> [UnreadColumn] {
-        let settled = Set(read).union(choices.applied(to: header).keys)
+        let accepted = choices.acceptedValues(under: header)
+        let settled = Set(read).union(choices.applied(to: header).keys).subtracting(accepted.keys)
         return ColumnChoices.names(in: header).enumerated().filter { !settled.contains($0.offset) }.map { place, name in
-            let plain = name.lettersAndDigits
-            return UnreadColumn(
-                place: place, heading: name, isHarmless: test(plain, place) ?? HarmlessHeadings.test(for: plain))
+            UnreadColumn(
+                place: place, heading: name, accepted: accepted[place] ?? [],
+                isHarmless: test(name.lettersAndDigits, place)
+                    ?? HarmlessHeadings.test(for: name, at: now, timesCanStop: timesCanStop))
         }
     }
 
-    private init(place: Int, heading: String, isHarmless: HarmlessHeadings.Test?) {
+    private init(place: Int, heading: String, accepted: Set<String>, isHarmless: @escaping HarmlessHeadings.Test) {
         self.place = place
         self.heading = heading
-        self.isHarmless = isHarmless
+        self.accepted = accepted
+        // A person who names a value that needs no option, such as one department, means that no other may pass.
+        let isNarrowed = accepted.contains { value in
+            value != ColumnChoices.anyNumber && CellTime(value) == nil && isHarmless(value, SavedTable.Row(number: 0))
+        }
+        if isNarrowed { self.isHarmless = { _, _ in false } } else { self.isHarmless = isHarmless }
     }
 
-    fileprivate mutating func record(_ row: SavedTable.Row) {
+    /// For a row that is paid. Its approval still shows that an empty cell in another row lacks one.
+    mutating func record(exempt row: SavedTable.Row) {
+        guard isEmpty, case let text = row[place].withoutTextFormula, !text.isEmpty else { return }
+        isEmpty = Verdicts.speaksAgainst(text, underStop: Verdicts.isStop(heading: heading))
+    }
+
+    mutating func record(_ row: SavedTable.Row) {
         let text = row[place].withoutTextFormula
-        if failure == nil, let isHarmless, !isHarmless(text, row) { failure = (row.number, text) }
-        guard !hasMoreValues, !samples.contains(where: { $0.text == text }) else { return }
-        if samples.count < Self.mostSamples { samples.append((row.number, text)) } else { hasMoreValues = true }
+        rowCount += 1
+        if !text.isEmpty { isEmpty = false }
+        guard !hasTooManyValues, !isHarmless(text, row) else { return }
+        if accepted.contains(ColumnChoices.anyNumber), text.isQuantity { return }
+        let value = text.typable.lowercased()
+        if !accepted.contains(value), seen.insert(value).inserted { doubtful.append((row.number, text)) }
     }
 
-    /// The samples that aren't empty.
-    package var values: [String] { samples.map(\.text).filter { !$0.isEmpty } }
+    private var hasTooManyValues: Bool { doubtful.count > Self.mostValues }
 
-    /// False if it is empty, or known to be harmless.
-    package var needsDecision: Bool { !values.isEmpty && (isHarmless == nil || failure != nil) }
+    /// An empty column needs none, unless a person expects values in it, such as an approver's name.
+    package var needsDecision: Bool { !doubtful.isEmpty && (!isEmpty || !accepted.isEmpty) }
 
-    /// The first row that shows why it needs a decision.
-    package var row: Int { failure?.row ?? samples.first { !$0.text.isEmpty }?.row ?? 0 }
-
-    /// Such as `"Bill" (row 2), "Credit Note" (row 3)`.
-    package var shownSamples: String {
-        let rare = [failure].compactMap(\.self).filter { cell in !samples.contains { $0.text == cell.text } }
-        let shown = (samples + rare).map { "\($0.text.isEmpty ? "empty" : $0.text.shown) (row \($0.row))" }
-        return shown.joined(separator: ", ") + (hasMoreValues ? ", and other values" : "")
+    /// The cells that seem to say that their rows must be left out.
+    private var objections: [Cell] {
+        let isStop = Verdicts.isStop(heading: heading)
+        return doubtful.filter { Verdicts.speaksAgainst($0.text, underStop: isStop) }
     }
 
-    /// The option that gives the column a meaning, ready to paste.
-    package func option(meaning: String) -> String { ColumnChoices.option(.meaning(meaning), for: heading) }
+    var hasObjections: Bool { !objections.isEmpty }
+
+    // MARK: What a refusal offers
+
+    private var hardlyRepeats: Bool {
+        if hasTooManyValues { return true }
+        guard doubtful.count * 2 > rowCount, !hasObjections else { return false }
+        let areCodes = doubtful.allSatisfy {
+            $0.text.count > 2 && $0.text.contains(where: \.isDigit) && CellTime($0.text) == nil
+        }
+        return doubtful.count >= Self.fewestFreeTexts || areCodes && !Verdicts.isAsked(by: heading)
+    }
+
+    /// Such as days or fees, which change from file to file. Single digits may be flags.
+    private var hasQuantities: Bool {
+        !Verdicts.isAsked(by: heading) && doubtful.allSatisfy { $0.text.isEmpty || $0.text.isQuantity }
+            && doubtful.contains { $0.text.count > 1 }
+    }
+
+    /// Adds the options that let its cells pass, except those that speak against their rows.
+    func offer(in choices: inout ColumnChoices) {
+        if hasQuantities {
+            choices.add(.accepted, for: heading, value: ColumnChoices.anyNumber)
+            if seen.contains("") { choices.add(.accepted, for: heading) }
+        } else if hardlyRepeats, accepted.isEmpty {
+            choices.add(.ignored, for: heading)
+        } else {
+            let withheld = Set(objections.map(\.row))
+            for cell in doubtful where !withheld.contains(cell.row) {
+                choices.add(.accepted, for: heading, value: cell.text)
+            }
+        }
+    }
+
+    /// Such as `"Bill" (row 2), "Credit Note" (row 3)`, and what to do about a value that speaks against its row.
+    var question: ColumnQuestion {
+        let against = objections
+        let rare = against.filter { cell in !doubtful.prefix(Self.mostShown).contains { $0.row == cell.row } }
+        let cells = Array(doubtful.prefix(Self.mostShown)) + rare.prefix(Self.mostShown)
+        // An accepted value must have been shown.
+        let shown = hasQuantities || hardlyRepeats ? cells : doubtful
+        var text = shown.map { "\($0.text.isEmpty ? "empty" : $0.text.shown) (row \($0.row))" }.joined(separator: ", ")
+        if shown.count < doubtful.count { text += ", and other values" }
+        if let first = against.first {
+            let option = ColumnChoices.option(.accepted, for: heading, value: first.text)
+            text += ". Delete the rows with \(against.prefix(Self.mostShown).map(\.text.shown).joined(separator: ", "))"
+            text += ", or accept each value yourself, as in \(option)"
+        }
+        return ColumnQuestion(heading: heading, row: (against.first ?? doubtful.first)?.row ?? 0, text: text)
+    }
+}
+
+/// What a person must decide about a column.
+struct ColumnQuestion {
+    let heading: String
+    /// The first row that shows it.
+    let row: Int
+    let text: String
+}
+
+extension [ColumnQuestion] {
+    /// - Parameter others: complete options for each other choice.
+    func failure(
+        _ outcome: String, before step: String, offering choices: ColumnChoices, others: [String] = []
+    ) -> CommandFailure {
+        let details = map { CommandFailure.Detail(label: $0.heading.shown, text: $0.text) }
+        let hint = choices.options.isEmpty ? step : "\(step) Then use: \(choices.options)"
+        return .refused(
+            "The file has \(count == 1 ? "1 column" : "\(count) columns") that could change the result. \(outcome)",
+            details: details + [.hint(hint)] + others.map { CommandFailure.Detail(label: "or", text: $0) })
+    }
 }
 
 extension [UnreadColumn] {
@@ -75,21 +167,12 @@ extension [UnreadColumn] {
     ///
     /// - Parameters:
     ///   - outcome: the sentence that says that nothing was done.
-    ///   - step: what to do before ignoring them, as a sentence.
-    ///   - advice: another use for a column, as a sentence.
-    package func failure(
-        _ outcome: String, before step: String, choices: ColumnChoices, advice: (UnreadColumn) -> String? = { _ in nil }
-    ) -> CommandFailure? {
+    ///   - step: what to do before accepting them, as a sentence.
+    package func failure(_ outcome: String, before step: String, choices: ColumnChoices) -> CommandFailure? {
         let open = filter(\.needsDecision)
         guard !open.isEmpty else { return nil }
-        let details = open.map { column in
-            let text = column.shownSamples + (advice(column).map { ". \($0)" } ?? "")
-            return CommandFailure.Detail(label: column.heading.shown, text: text)
-        }
-        let options = choices.options + open.map { ColumnChoices.option(.ignored, for: $0.heading) }
-        let (subject, pronoun) = open.count == 1 ? ("1 column", "it") : ("\(open.count) columns", "them")
-        return .refused(
-            "The file has \(subject) that could change the result. \(outcome)",
-            details: details + [.hint("\(step) To ignore \(pronoun), use: \(options.joined(separator: " "))")])
+        var offered = choices
+        for column in open { column.offer(in: &offered) }
+        return open.map(\.question).failure(outcome, before: step, offering: offered)
     }
 }

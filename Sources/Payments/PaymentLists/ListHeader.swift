@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ChainNaming
 import Decimals
 import QuotedText
 import Session
@@ -11,186 +10,140 @@ import TextFormats
 
 /// The row of a list that names its columns.
 struct ListHeader {
-    enum Column: String, CaseIterable {
-        case id, to, amount, note, currency, network, from, token
+    typealias Column = ListColumn
 
-        static let required = [Self.id, .to, .amount]
+    /// More than any name in the rules has.
+    private static let mostNameBytes = 256
 
-        /// In lower case, without spaces and punctuation. The first is our own, and wins over the others.
-        fileprivate var headings: [String] {
-            switch self {
-            case .id: ["id", "paymentid", "reference", "ref", "invoice", "invoiceid", "invoicenumber", "externalid"]
-            case .to:
-                [
-                    "to", "address", "toaddress", "recipient", "recipientaddress", "receiver", "receiveraddress",
-                    "destination", "destinationaddress", "walletaddress",
-                ]
-            case .amount: ["amount", "value"]
-            case .note: ["note", "notes", "description", "comment"]
-            case .currency: ["currency", "asset", "symbol", "token", "coin", "tokensymbol"]
-            case .network: ["network", "chain", "chainid", "blockchain"]
-            case .from: ["from", "fromaddress", "sender", "senderaddress"]
-            case .token: ["tokenaddress", "tokencontract", "contract", "contractaddress"]
-            }
-        }
-    }
-
-    /// In the column `token_type` of Safe's CSV Airdrop, which also lists NFTs.
-    private static let payableTypes = ["", "erc20", "native"]
-
-    let start: SavedTable.Start
-    private let choices: [Int: ColumnChoices.Choice]
-    /// The columns that could have each meaning, the best first.
-    private let candidates: [Column: [Int]]
-    private let places: [Column: Int]
-    private let placeOfTokenType: Int?
+    let layout: TableLayout<Column>
     private let unit: AmountUnit?
+    /// For amounts that name none.
+    private let asset: String?
 
+    var start: SavedTable.Start { layout.start }
+    private var places: [Column: Int] { layout.places }
     private var headings: [String] { start.header.cells }
 
     static func find(in text: [UInt8], choices: ColumnChoices) throws(CommandFailure) -> ListHeader {
-        try choices.requireMeanings(
-            among: Column.allCases.flatMap(\.headings),
-            listed: "id, to, amount, note, currency, chain, from or token_address")
-        var nearest: ListHeader?
-        for start in SavedTable.possibleStarts(of: text) {
-            let header = ListHeader(start, choices: choices.applied(to: start.header))
-            if header.missing.isEmpty {
-                try choices.requireApplicable(to: start.header)
-                try header.requireOneColumnForEachMeaning()
-                return header
-            }
-            if header.missing.count < nearest?.missing.count ?? Column.required.count { nearest = header }
-        }
-        throw nearest?.failureForMissingColumns
-            ?? .failed(
+        guard let layout = try TableLayout<Column>.find(in: text, choices: choices, mostRows: PaymentList.mostRows)
+        else {
+            throw .failed(
                 "The list has no header row with the columns id, to and amount.",
                 hint: "Add id,to,amount,note as the first row, or name your own headings with --column "
                     + "HEADING=MEANING. Separate cells with commas, semicolons or tabs.")
-    }
-
-    private init(_ start: SavedTable.Start, choices: [Int: ColumnChoices.Choice]) {
-        let plain = start.header.cells.map(\.lettersAndDigits)
-        // In Safe's CSV Airdrop, `id` is that of an NFT.
-        let isAirdrop = plain.contains("tokentype")
-        let free = plain.indices.filter { choices[$0] == nil && !(isAirdrop && plain[$0] == "id") }
-        var candidates: [Column: [Int]] = [:]
-        for column in Column.allCases {
-            let chosen = column.headings.flatMap { heading in plain.indices.filter { choices[$0] == .meaning(heading) }
-            }
-            let named = column.headings.flatMap { heading in free.filter { plain[$0] == heading } }
-            candidates[column] = chosen.isEmpty ? named : chosen
         }
-        self.start = start
-        self.choices = choices
-        self.candidates = candidates
-        places = candidates.compactMapValues(\.first)
-        placeOfTokenType = free.first { plain[$0] == "tokentype" }
-        unit = candidates[.amount]?.first.flatMap { AmountUnit(heading: start.header[$0]) }
+        return ListHeader(layout)
     }
 
-    private var missing: [Column] { Column.required.filter { places[$0] == nil } }
-
-    private var failureForMissingColumns: CommandFailure {
-        let found = start.header.listed
-        let names = missing.map(\.rawValue).joined(separator: " and ")
-        let hint =
-            missing.contains(.id)
-            ? "Add a payment_id column with an ID such as INV-0007 in each row. The ID prevents a row from being "
-                + "paid twice. If a column already has such IDs, add --column HEADING=id."
-            : "Add the missing column, or name it with --column HEADING=\(missing[0].rawValue)."
-        let hasTokenID =
-            missing.contains(.id) && placeOfTokenType != nil
-            && headings.contains { $0.lettersAndDigits == "id" }
-        let aside = hasTokenID ? #" In a list with a token_type column, "id" means an NFT's token ID."# : ""
-        return .failed("The list has no column for \(names). Its headings are \(found).\(aside)", hint: hint)
-    }
-
-    private func requireOneColumnForEachMeaning() throws(CommandFailure) {
-        for column in Column.allCases {
-            guard let found = candidates[column], found.count > 1 else { continue }
-            let (best, rival) = (headings[found[0]], headings[found[1]])
-            guard best.lettersAndDigits != rival.lettersAndDigits else {
-                throw .failed(
-                    "The header in row \(start.header.number) has a duplicate column. Remove or rename one of the two.")
-            }
-            // Beside our own heading, `address` or `reference` is only further information, as in released lists.
-            let isOwn = best.lettersAndDigits == column.rawValue && Column.required.contains(column)
-            if choices[found[0]] == nil, isOwn || column == .note { continue }
-            throw .failed(
-                "Both \(best.shown) and \(rival.shown) could be the \(column.rawValue) column.",
-                hint: "Remove one of them, or name it with --ignore HEADING.")
-        }
+    private init(_ layout: TableLayout<Column>) {
+        let heading = layout.places[.amount].map { layout.start.header[$0] } ?? ""
+        self.layout = layout
+        unit = AmountUnit(heading: heading)
+        asset = layout.choices.asset ?? AmountUnit.asset(in: heading)
     }
 
     // MARK: Other columns
 
-    private var unreadPlaces: [Int] {
-        let width = headings.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0
-        return (0..<width).filter { !places.values.contains($0) && $0 != placeOfTokenType }
+    var others: [String] {
+        headings.indices.filter { !places.values.contains($0) }.map { headings[$0] }.filter { !$0.isEmpty }
     }
 
-    var others: [String] { unreadPlaces.map { headings[$0] }.filter { !$0.isEmpty } }
+    /// The columns that say what is paid to whom.
+    var termPlaces: Set<Int> { Set(places.filter { $0.key != .id && $0.key != .note }.values) }
 
     /// The heading of the IDs, if it only suggests them. In many exports, a reference repeats every month.
     var guessedIDHeading: String? {
-        guard let place = places[.id], choices[place] == nil else { return nil }
+        guard let place = places[.id], !layout.isChosen(.id) else { return nil }
         return ["reference", "ref"].contains(headings[place].lettersAndDigits) ? headings[place] : nil
     }
 
-    /// The columns that are neither read nor named in an option.
-    func unreadColumns(in rows: [SavedTable.Row], choices: ColumnChoices) -> [UnreadColumn] {
-        let read = places.values + [placeOfTokenType].compactMap(\.self)
-        var columns = UnreadColumn.all(in: start.header, read: read, choices: choices, test: test(for:at:))
-        // The cells of a flawed row may be in the wrong columns. It is refused anyway.
-        for row in rows where start.flaw(of: row) == nil { columns.record(row) }
-        return columns
+    /// - Parameter isExempt: whether the other cells of the row with this number don't matter.
+    func refusal(
+        exempting isExempt: @escaping (Int) -> Bool
+    ) throws(CommandFailure) -> (failure: CommandFailure, faults: [RowFault])? {
+        var review = TableLayout<Column>.Review(
+            outcome: "Nothing was paid.", step: "Every row is paid, so first delete any that must not be.")
+        review.isExempt = isExempt
+        review.test = { ListHeader($0).test(for: $1) }
+        review.asset = { ListHeader($0).missingAsset(isRefused: $1) }
+        review.hint = { role in
+            guard role == .id else {
+                return "Add the missing column, or name it with --column HEADING=\(role.rawValue)."
+            }
+            return "Add a payment_id column with an ID such as INV-0007 in each row. The ID prevents a row from being "
+                + "paid twice. If a column already has such IDs, add --column HEADING=id."
+        }
+        return try layout.refusal(review)
     }
 
-    /// For the headings that are harmless only in a list of payments.
-    private func test(for heading: String, at place: Int) -> HarmlessHeadings.Test? {
-        let isFurtherText = (Column.id.headings + Column.note.headings).contains(heading)
-        if isFurtherText || candidates[.to, default: []].contains(place) { return HarmlessHeadings.anyCell }
-        // An option has chosen another amount, which is probably in the same currency as this one.
-        if Column.amount.headings.contains(heading), places[.amount].flatMap({ choices[$0] }) != nil {
+    /// For the columns that are harmless only in a list of payments.
+    private func test(for column: ColumnSample) -> HarmlessHeadings.Test? {
+        let heading = column.heading
+        if Column.id.isNamed(by: heading) { return HarmlessHeadings.anyCell }
+        // Beside a name, the address is compared with that in the rules.
+        if Column.to.isNamed(by: heading) {
             return { cell, row in
-                let symbol = (try? TypedAmount(amount(in: row.cells), pointIsDecimal: true))?.symbol
-                return [headings[place], cell].allSatisfy { text in
-                    symbol.flatMap { AmountUnit(heading: text)?.counts($0) } ?? true
-                }
+                let paid = self.cell(.to, in: row.cells)
+                return !cell.isPayableAddress || !paid.isPayableAddress || cell.lowercased() == paid.lowercased()
             }
         }
-        switch heading {
-        case "invoicecurrency": return { cell, row in cell.isEmpty || amount(in: row.cells).hasSuffix(" \(cell)") }
         // A lower one may be what is still owed.
-        case "balance":
+        if Column.isOwed(heading) {
             return { cell, row in
-                guard let balance = Self.number(in: cell) else { return false }
-                return Self.number(in: self.cell(.amount, in: row.cells)).map { $0 <= balance } ?? false
+                guard let owed = Self.number(in: cell) else { return false }
+                return Self.number(in: self.cell(.amount, in: row.cells)).map { $0 <= owed } ?? false
             }
-        default: return nil
+        }
+        // What is still owed already leaves out what was paid.
+        if Column.isOwed(cell(.amount, in: headings)), heading.lowercaseWords.contains("paid") {
+            return { cell, _ in cell.isEmpty || cell.isQuantity && cell.contains { ".,".contains($0) } }
+        }
+        guard Column.amount.isNamed(by: heading) else { return nil }
+        // Unless the chosen amount has a unit of its own, it is probably in the same currency as this one.
+        return { cell, row in
+            guard unit == nil, let paid = try? TypedAmount(amount(in: row.cells), pointIsDecimal: true) else {
+                return true
+            }
+            return [heading, cell].allSatisfy { AmountUnit(heading: $0)?.counts(paid.symbol) ?? true }
         }
     }
 
-    private static func number(in cell: String) -> DecimalAmount? {
+    static func number(in cell: String) -> DecimalAmount? {
         let text = FormattedAmount(cell).text
         let amount = try? TypedAmount(text.contains(where: \.isLetter) ? text : "\(text) USD", pointIsDecimal: true)
         return amount.flatMap { DecimalAmount($0.text.prefix { $0 != " " }) }
     }
 
-    /// Offers the meaning that the samples of a column suggest.
-    func advice(for column: UnreadColumn) -> String? {
-        if ["memo", "remarks", "verwendungszweck", "libellé", "concepto"].contains(column.heading.lettersAndDigits) {
-            return "Payments can't carry a memo. To show it to approvers, use \(column.option(meaning: "note"))"
+    /// - Parameter isRefused: a token could be called `USD`, so that symbol alone is no reason to refuse the list.
+    private func missingAsset(isRefused: Bool) -> (symbol: String, heading: String)? {
+        guard asset == nil, let place = places[.amount] else { return nil }
+        let amounts = layout.rows.filter { start.flaw(of: $0) == nil }.map { amount(in: $0.cells) }
+        let symbols = Set(amounts.map { $0.filter(\.isLetter) }).subtracting([""])
+        if symbols.isEmpty, amounts.contains(where: { !$0.isEmpty }) {
+            let written = unit ?? layout.rows.first.flatMap { AmountUnit(heading: $0[place]) }
+            return (written?.usualToken ?? "SYMBOL", headings[place])
         }
-        let kinds: [(meaning: String, noun: String, fits: (String) -> Bool)] = [
-            ("amount", "amount that you still owe", { Self.number(in: $0) != nil && $0.first?.isLetter != true }),
-            ("to", "recipient", \.isPayableAddress),
-            ("currency", "asset", { AmountUnit.symbols.contains($0.uppercased()) }),
-            ("chain", "chain", { ChainName($0) != nil }),
-        ]
-        return kinds.first { column.values.allSatisfy($0.fits) }
-            .map { "If that is the \($0.noun), use \(column.option(meaning: $0.meaning))" }
+        guard isRefused, places[.currency] != nil, symbols.count == 1,
+            let token = symbols.first.flatMap({ AmountUnit(fiat: $0)?.usualToken })
+        else { return nil }
+        return (token, headings[place])
+    }
+
+    /// The addresses beside names, and the names beside addresses.
+    var otherRecipients: [PaymentList.OtherRecipient] {
+        let applied = layout.choices.applied(to: start.header)
+        let columns = layout.columns.filter {
+            applied[$0.place] == nil && !places.values.contains($0.place)
+                && (Column.to.isNamed(by: $0.heading) || HarmlessHeadings.isPayee($0.heading))
+        }
+        return columns.flatMap { column in
+            layout.rows.compactMap { row -> PaymentList.OtherRecipient? in
+                let text = row[column.place].withoutTextFormula
+                let isOtherKind = text.isPayableAddress != cell(.to, in: row.cells).isPayableAddress
+                guard isOtherKind, (1...Self.mostNameBytes).contains(text.utf8.count) else { return nil }
+                return PaymentList.OtherRecipient(row: row.number, heading: column.heading, text: text)
+            }
+        }
     }
 
     // MARK: Rows
@@ -219,11 +172,12 @@ struct ListHeader {
         return cells[place]
     }
 
-    /// With its symbol, which can stand in a column of its own.
+    /// With its symbol, which can stand in a column of its own, in the heading, or in an option.
     func amount(in cells: [String]) -> String {
         let (amount, currency) = (FormattedAmount(cell(.amount, in: cells)).text, cell(.currency, in: cells))
         let hasSymbol = amount.contains(where: \.isWhitespace) && amount.contains(where: \.isLetter)
-        return hasSymbol || currency.isEmpty ? amount : "\(amount) \(currency)"
+        guard !hasSymbol, let symbol = currency.isEmpty ? asset : currency else { return amount }
+        return "\(amount) \(symbol)"
     }
 
     /// Whether cells that are not read as a payment have the form of one, so that it would be left out unnoticed.
@@ -250,9 +204,6 @@ struct ListHeader {
         }
         if let flaw = start.flaw(of: row) { throw fault(flaw) }
         if hidesPayment(row) { throw fault(SavedTable.mergedRows) }
-        if let place = placeOfTokenType, !Self.payableTypes.contains(row[place].lowercased()) {
-            throw fault("The signer can pay coins and ERC-20 tokens, but not \(row[place].shown).")
-        }
         for column in Column.required where optional(column) == nil {
             throw fault("The \(column.rawValue) column is empty.")
         }
@@ -283,9 +234,7 @@ struct ListHeader {
             throw fault(
                 "The amount \(written.shown) is negative. Subtract a credit from its bill, and delete this row.")
         } catch {
-            let lacksAsset = error == .malformed && currency.isEmpty && (places[.token] != nil || formatted.sign != nil)
-            let advice = lacksAsset ? " Add a currency column." : ""
-            throw fault("The amount \(amount(in: row.cells).shown) \(error.words).\(advice)")
+            throw fault("The amount \(amount(in: row.cells).shown) \(error.words).")
         }
         var symbol = typed.symbol
         if !currency.isEmpty, symbol.lowercased() != currency.lowercased() {
@@ -294,12 +243,22 @@ struct ListHeader {
             }
             symbol = currency
         }
+        // Databases often write `usdc`, and the rules compare symbols exactly.
+        if symbol == currency.lowercased(), AmountUnit.symbols.contains(symbol.uppercased()) {
+            symbol = symbol.uppercased()
+        }
+        if let asset, asset.lowercased() == symbol.lowercased() || AmountUnit(fiat: symbol)?.counts(asset) == true {
+            symbol = asset
+        }
         let amount = "\(typed.text.prefix { $0 != " " }) \(symbol)"
         if let unit, !unit.counts(symbol) {
             throw fault(
                 "The amount is under the heading \(cell(.amount, in: headings).shown), but this row would pay "
                     + "\(amount.shown). Amounts aren't converted. Write each one in its own asset, under the "
                     + "heading \"amount\".")
+        }
+        if let asset, asset != symbol {
+            throw fault("This row would pay \(amount.shown), but the list's asset is \(asset.shown).")
         }
         if let sign = formatted.sign, AmountUnit(heading: sign)?.counts(symbol) != true {
             throw fault(

@@ -43,7 +43,7 @@ package struct PaymentList: Sendable {
 
     package private(set) var rows: [Row] = []
     /// If there is any, nothing may be paid.
-    package private(set) var faults: [Fault] = []
+    package internal(set) var faults: [Fault] = []
     /// The headings of the columns that are not read. None of them decides a payment.
     package private(set) var otherColumns: [String] = []
     /// One message for the faults that are about whole columns. No row is read then.
@@ -52,6 +52,9 @@ package struct PaymentList: Sendable {
     package private(set) var guessedIDHeading: String?
     /// By row number. Only the journal can tell whether these may be paid.
     package private(set) var markedRows: [Int: MarkedRow] = [:]
+    /// By row number. The journal remembers them, to tell whether an ID comes again with the same row.
+    package private(set) var details: [Int: RowDetails] = [:]
+    private(set) var otherRecipients: [OtherRecipient] = []
 
     /// A list of one, from the command line.
     package init(id: String, to: String, amount: String, note: String?) {
@@ -90,28 +93,31 @@ package struct PaymentList: Sendable {
 
     /// Reads a file.
     ///
-    /// - Parameter isToCancel: other columns then don't matter.
+    /// - Parameters:
+    ///   - asset: the symbol for all amounts.
+    ///   - isToCancel: other columns then don't matter.
+    ///   - paidRows: the numbers of rows that are paid already, whose other columns don't matter either.
     /// - Throws: if it has no header, no payments, or too many.
     package init(
-        file: [UInt8], choices: ColumnChoices = ColumnChoices(), isToCancel: Bool = false
+        file: [UInt8], choices: ColumnChoices = ColumnChoices(), asset: String? = nil, isToCancel: Bool = false,
+        paidRows: Set<Int> = []
     ) throws(CommandFailure) {
+        var choices = choices
+        choices.asset = asset
         let header = try ListHeader.find(in: SavedTable.utf8(of: file), choices: choices)
         otherColumns = header.others
         for row in header.start.above where header.holdsPayment(row.cells) || header.hidesPayment(row) {
             faults.append(Fault(row: row.number, "This row looks like a payment, but it is above the header."))
         }
-        let written = Array(header.start.table.prefix(Self.mostRows + 1))
+        let written = header.layout.rows
         guard written.count <= Self.mostRows else {
             throw .failed("The list has more than \(Self.mostRows) payments.", hint: "Split it into several files.")
         }
         guard !written.isEmpty else { throw .failed("The list has no payments below its header.") }
         guessedIDHeading = header.guessedIDHeading
-        let unread = isToCancel ? [] : header.unreadColumns(in: written, choices: choices)
-        unclearColumns = unread.failure(
-            "Nothing was paid.", before: "Every row is paid, so first delete any that must not be.", choices: choices,
-            advice: header.advice)
-        faults += unread.filter(\.needsDecision).map {
-            Fault(row: $0.row, "The column \($0.heading.shown) needs --column or --ignore. It has \($0.shownSamples).")
+        if let refusal = try header.refusal(exempting: { isToCancel || paidRows.contains($0) }) {
+            unclearColumns = refusal.failure
+            faults += refusal.faults
         }
         // Until the columns are clear, each row could repeat the same fault.
         if unclearColumns == nil { read(written, under: header) }
@@ -119,6 +125,8 @@ package struct PaymentList: Sendable {
 
     private mutating func read(_ written: [SavedTable.Row], under header: ListHeader) {
         markedRows = MarkedRow.find(in: written, under: header)
+        details = RowDetails.find(in: written, under: header.start.header, except: header.termPlaces)
+        otherRecipients = header.otherRecipients
         let splitAmounts = header.flawsOfSplitAmounts(in: written)
         // `1.500` is clear only where other amounts have a decimal point, and none a decimal comma. Spreadsheets
         // separate cells with semicolons in just those countries where it means 1500.

@@ -31,31 +31,19 @@ struct ListMeaningTests {
             "Paid on||2027-01-01", "Freigabe|x|", "Approved|no|no", "Approved by|Dora|", "memo|104577|",
             "Destination Tag|1|2", "Payout network|a|b", "Rail|Base|Linea", "Via|TRC-20|TRC-20", "Pay in|USDC|EUR",
             "Ccy|a|b", "Proof||https://example.com/tx/\(hash)", "TransactionId|7|", "Wallet|refunds|hot",
-            "New details||\(address)", "gas_limit|1|2", "Open Balance|1.00|0.50", "Balance|1.00|0.50", "Value|3.0|4.0",
-            "Type|Bill|Credit Note", "State|open|paid", "Invoice currency|USDC|EUR", "残高|1.0|1.0", "Payee|\(address)|",
+            "New details||\(address)", "gas_limit|1|2", "Open Balance|1.00|0.50", "Balance|1.00|0.50",
+            "Type|Bill|Credit Note", "State|open|paid", "Invoice currency|USDC|EUR", "Payee|\(address)|",
+            "残高|1.0|1.0", "Gross|3.00|4.00",
+            "Approved by|Dora|Rejected", "Tags|urgent|paid", "Paid on|2020-01-01|2020-01-02",
+            "Pay date|2020-01-01|2199-01-01", "Swept at||2020-01-01", "token_type|erc20|nft",
         ])
     func deciding(column: String) throws {
         let (text, heading) = (list(with: column), String(column.prefix { $0 != "|" }))
         let stopped = try read(text)
-        #expect(stopped.rows.isEmpty && stopped.faults.count == 1)
-        #expect(stopped.unclearColumns?.details.first?.label == "\"\(heading)\"")
+        #expect(stopped.rows.isEmpty && !stopped.faults.isEmpty)
+        #expect(stopped.unclearColumns?.details.map(\.label).contains("\"\(heading)\"") == true)
         let ignored = try read(text, ignoring: [heading])
         #expect(ignored.faults.isEmpty && ignored.rows.count == 2 && ignored.otherColumns == [heading])
-    }
-
-    @Test("one message has every unclear column, its rare values, and all options")
-    func oneMessage() throws {
-        let bills = (1...999).map { "\n\($0),Ann,9.00 USDC,Bill,9.00,Sales" }.joined()
-        let list = try read(
-            "id,Payee,amount,Type,Open Balance,Team\(bills)\ncn,Ann,2 USDC,Credit Note,,Sales", meanings: ["Payee=to"])
-        #expect(
-            list.unclearColumns?.details.map(\.text) == [
-                #""Bill" (row 2), "Credit Note" (row 1001)"#,
-                #""9.00" (row 2), empty (row 1001). If that is the amount that you still owe, use "#
-                    + "--column 'Open Balance=amount'",
-                "Every row is paid, so first delete any that must not be. To ignore them, use: --column Payee=to "
-                    + "--ignore Type --ignore 'Open Balance'",
-            ])
     }
 
     @Test(
@@ -81,7 +69,7 @@ struct ListMeaningTests {
         ])
     func exports(text: String, amounts: [String], meanings: [String]) throws {
         let gross = try read(text, meanings: meanings + amounts.dropFirst().map { "\($0)=amount" })
-        #expect(gross.rows.isEmpty && gross.unclearColumns?.details.dropLast().map(\.label) == ["\"\(amounts[0])\""])
+        #expect(gross.rows.isEmpty && gross.unclearColumns?.details.first?.label == "\"\(amounts[0])\"")
         let open = try read(text, ignoring: Array(amounts.dropFirst()), meanings: meanings + ["\(amounts[0])=amount"])
         #expect(open.rows.map(\.amount) == ["1400.50 USDC"])
         #expect(open.faults.map(\.row) == [3] && open.faults[0].sentence.contains("is negative"))
@@ -112,9 +100,12 @@ struct ListMeaningTests {
     @Test(
         "a harmless column needs no option",
         arguments: [
-            "Department|Paid Media|Network", "Cost center|10|137", "Due date|2027-01-31|2027-02-28", "State|CA|OK",
-            "Status|Approved|Unpaid", "Status||", "Approved by|Dora|Ben", "Business unit|a|b", "Tags|a|b",
-            "Invoice currency|USDC|USDC", "Email|ann@example.com|", "Billable|yes|yes", "Address|\(address)|",
+            "Department|Paid Media|Network", "Cost center|10|137", "Due date|2027-01-31|2027-02-28",
+            "Status|Approved|Unpaid", "Status||", "Business unit|a|b", "customer_id|1042|1043",
+            "Supplier No.|V-1|V-2", "Open Balance|1.00|2.00", "token_type|erc20|native", "POCity|Bonn|",
+            "created_at|2020-12-02 10:00:00|2020-12-02T10:00:00.123Z", "Submitted|7/08/2020|31.10.20",
+            "updated_at||1606903200", "Joined|2 Jan 2020|March 3rd 2020", "Email|ann@example.com|", "Billable|yes|yes",
+            "Address|\(address)|",
         ])
     func harmless(column: String) throws {
         let list = try read(list(with: column))

@@ -128,7 +128,6 @@ struct PaymentListTests {
         arguments: [
             ("", "The list has no header row with the columns id, to and amount."),
             ("id,amount\na,1 ETH", "The list has no column for to. Its headings are \"id\", \"amount\"."),
-            ("id,address,recipient,amount\n", #"Both "address" and "recipient" could be the to column."#),
             (
                 "id,to,amount,Amount\na,Ann,1 ETH,2 ETH",
                 "The header in row 1 has a duplicate column. Remove or rename one of the two."

@@ -16,18 +16,24 @@ package struct TableOptions: ParsableArguments {
         help: ArgumentHelp("Say what a column of the file contains. Can be repeated.", valueName: "heading=meaning"))
     var column: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Accept a value in a column, such as a status. Any other value stops the file. Can be repeated.",
+            valueName: "heading=value"))
+    var accept: [String] = []
+
     package init() {}
 
     /// Refuses these options without the one that names the file.
     package func validate(file: String?, option: String = "--file") throws {
-        guard file != nil || ignore.isEmpty && column.isEmpty else {
-            throw ValidationError("--ignore and --column require \(option).")
+        guard file != nil || ignore.isEmpty && column.isEmpty && accept.isEmpty else {
+            throw ValidationError("--column, --accept and --ignore require \(option).")
         }
     }
 
     /// What the options say about the columns.
     package func choices() throws(CommandFailure) -> ColumnChoices {
-        try ColumnChoices(ignoring: ignore, meanings: column)
+        try ColumnChoices(ignoring: ignore, meanings: column, accepting: accept)
     }
 
     /// Unlike the tool's other files, a list may be in UTF-16, which spreadsheets call "Unicode text".
