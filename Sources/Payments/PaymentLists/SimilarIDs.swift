@@ -88,20 +88,28 @@ package struct SimilarIDs: Sendable {
 
     /// nil unless it has two or three numbers or months, and nothing else but separators.
     private static func dateNumbers(in id: String) -> [Int]? {
-        var text = id.lowercased()
-        if let days = Int(text), serialDays.contains(days) {
-            text = String(Moment(milliseconds: Int64(days - 25_569) * 86_400_000).rfc3339.prefix(10))
-        }
+        var text = day(ofSerial: id) ?? id.lowercased()
         if let time = [" 00:00:00", " 00:00", " 0:00"].first(where: text.hasSuffix) { text.removeLast(time.count) }
         var numbers: [Int] = []
         for run in runs(of: text[...]) where !run.allSatisfy({ " -./,".contains($0) }) {
-            let month = months.firstIndex { $0.contains { run.count >= 3 && $0.hasPrefix(run) } }
-            guard let number = month.map({ $0 + 1 }) ?? (run.isNumeral && run.count <= 4 ? Int(run) : nil),
+            guard let number = month(named: run) ?? (run.isNumeral && run.count <= 4 ? Int(run) : nil),
                 number < 100 || (1900..<2100).contains(number)
             else { return nil }
             numbers.append(number % 100)
         }
         return (2...3).contains(numbers.count) ? numbers : nil
+    }
+
+    /// Such as `2026-10-31` for `46326`.
+    static func day(ofSerial text: String) -> String? {
+        guard let days = Int(text), serialDays.contains(days) else { return nil }
+        return String(Moment(milliseconds: Int64(days - 25_569) * 86_400_000).rfc3339.prefix(10))
+    }
+
+    /// From 1, for a name in lower case.
+    static func month(named name: Substring) -> Int? {
+        guard name.count >= 3 else { return nil }
+        return months.firstIndex { $0.contains { $0.hasPrefix(name) } }.map { $0 + 1 }
     }
 
     /// A spreadsheet completes two numbers with the day 1, or with a year at either end.
@@ -118,7 +126,7 @@ package struct SimilarIDs: Sendable {
     }
 
     /// Splits a text where digits, letters and other characters meet.
-    private static func runs(of text: Substring) -> [Substring] {
+    static func runs(of text: Substring) -> [Substring] {
         func kind(_ character: Character) -> Int {
             character.isASCII && character.isNumber ? 0 : character.isLetter ? 1 : 2
         }

@@ -39,6 +39,8 @@ package struct CheckedRows: Sendable {
         package let isListHeld: Bool
         /// How it was stopped, if the journal has no payment that shows that.
         package let loggedStop: String?
+        /// What the journal remembers of the row that ``payment`` came from.
+        package let rememberedRow: String?
     }
 
     package let response: CheckedList
@@ -60,7 +62,7 @@ package struct CheckedRows: Sendable {
                     wasRejected: row.wasRejected || row.listRejected == nil && row.payment?.isRejectedByPerson == true,
                     rejectedBy: row.rejectedBy, listRejected: row.listRejected, exceedsLimit: row.exceedsLimit,
                     waitsForBudget: row.waitsForBudget, warning: row.warning, corrects: row.corrects,
-                    isListHeld: row.isListHeld, loggedStop: row.loggedStop))
+                    isListHeld: row.isListHeld, loggedStop: row.loggedStop, rememberedRow: row.row))
         }
     }
 }

@@ -18,6 +18,8 @@ package struct ListTerms: Equatable, Sendable {
     package var sendsAgain: Bool
     /// The IDs of the rows that may replace the terms of an unsigned payment.
     package var corrections: Set<String> = []
+    /// In the terms of a single payment: what the journal should remember of its row.
+    package var row: String?
 
     package init(name: String? = nil, requiresApprovals: Bool = false, sendsAgain: Bool = false) {
         self.name = name
@@ -100,6 +102,7 @@ package struct SignerClient: Sendable {
     ) async throws -> ReportedPayment {
         let order = PaymentOrder {
             $0.terms = row.terms(under: terms)
+            $0.row = terms.row
             $0.from = sender
         }
         return try await pay(order)

@@ -51,7 +51,7 @@ def test_a_cancellation_of_an_earlier_release_is_logged_after_the_upgrade(payer,
     payer.kill()
     payer.gateway.refusals.clear()
     as_earlier = """UPDATE payments SET review = '{"rejections":[]}', state = 'cancelled', is_open = false;
-                    ALTER TABLE lists DROP COLUMN is_held;"""
+                    ALTER TABLE lists DROP COLUMN is_held; ALTER TABLE payments DROP COLUMN source_row;"""
     if database:
         postgres.sql(f"SET search_path = renclave; {as_earlier} UPDATE journal SET version = 10", database)
     else:

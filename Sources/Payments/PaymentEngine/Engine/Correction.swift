@@ -90,8 +90,10 @@ extension Payment {
         self.effect = effect
         self.transfer = transfer
         let list = new.list ?? summary.list
+        let sourceRow = new.sourceRow ?? summary.sourceRow
         summary = new
         summary.list = list
+        summary.sourceRow = sourceRow
         maxFee = nil
     }
 

@@ -294,6 +294,9 @@ extension Payment {
             // The inbox keeps a request in the list that it has entered with. A row that is sent alone stays in its
             // list, or cancelling the list would miss it.
             if isInInbox || order.summary.list == nil { payment.summary.list = summary.list }
+            if firstTransaction != nil || order.summary.sourceRow == nil {
+                payment.summary.sourceRow = summary.sourceRow
+            }
         }
         payment.transfer = order.transfer
         switch phase {

@@ -161,6 +161,8 @@ package struct PaymentSummary: Equatable, Sendable {
     package var coin: String?
     /// The name of the list that people approve it with.
     package var list: String?
+    /// What its sender wants to know of the row that it came from, if its ID comes again. The signer doesn't read it.
+    package var sourceRow: String?
 
     package init(
         recipient: String? = nil, name: String? = nil, amount: String? = nil, toWallet: OwnWallet? = nil,

@@ -65,7 +65,8 @@ enum PostgresSchema {
         """
 
     /// The columns already exist if an older dump was loaded into a new journal.
-    private static let nodeCauses = JournalSchema.nodeCauses.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
+    private static let laterColumns: String =
+        (JournalSchema.nodeCauses + JournalSchema.sourceRows).replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
 
     /// The same for the table.
     private static let lists: String =
@@ -98,7 +99,7 @@ enum PostgresSchema {
             }
             try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.logPositions)
-            try database.execute(script: JournalHistory.tables + replication + nodeCauses + lists)
+            try database.execute(script: JournalHistory.tables + replication + laterColumns + lists)
             try history.begin(at: origin)
         }
         try requireOwn(database)
@@ -106,7 +107,7 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 10"
+        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 11"
         guard let row = try database.run(sql).first else { return }
         let version: Int64 = try row["version"]
         let history = JournalHistory(database: database)
@@ -121,9 +122,9 @@ enum PostgresSchema {
             try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
             try database.execute(script: JournalSchema.logPositions + replication)
         }
-        try database.execute(script: nodeCauses + lists)
+        try database.execute(script: laterColumns + lists)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
-        try Records(database: database).addStopsOfEarlierRelease()
+        if version <= 10 { try Records(database: database).addStopsOfEarlierRelease() }
         try history.raiseVersion(isOriginal: isOriginal)
     }
 

@@ -12,7 +12,7 @@ extension Records {
         "state", "is_open", "review", "note", "recipient", "name", "amount", "caller", "transfer", "max_fee", "phase",
         "continues", "is_stuck", "problem", "reason", "explanation", "request", "since_ms", "repeat_mark",
         "was_dropped",
-        "to_wallet", "coin", "list", "needs_screening", "refusal_cause", "problem_cause", "effect",
+        "to_wallet", "coin", "list", "needs_screening", "refusal_cause", "problem_cause", "effect", "source_row",
     ]
     private static let attemptColumns = [
         "slot", "unsigned", "is_cancellation", "hash", "is_sent", "raw", "rank", "status", "mined_hash", "block",
@@ -111,6 +111,7 @@ extension Payment where Chain: StoredChain {
             (refusal?.explanation).column, (refusal?.request).column, since.column, repeatMark.column,
             wasDropped.column, PaymentWallets(summary).column, summary.coin.column, summary.list.column,
             needsScreening.column, (refusal?.nodeCause).column, sending.nodeCause.column, effect.column,
+            summary.sourceRow.column,
         ]
     }
 }

@@ -217,5 +217,6 @@ extension PaymentSummary {
         fromWallet = wallets?.from
         coin = try row.added("coin")
         list = try row.added("list")
+        sourceRow = try row.added("source_row")
     }
 }

@@ -94,9 +94,10 @@ enum JournalMigration {
                 if version <= 7 { try database.execute(script: JournalSchema.logPositions) }
                 if (3...8).contains(version) { try database.execute(script: JournalSchema.nodeCauses) }
                 if version <= 9 { try database.execute(script: JournalSchema.lists) }
-                try database.execute(script: JournalSchema.heldLists)
+                if version <= 10 { try database.execute(script: JournalSchema.heldLists) }
+                if version >= 3 { try database.execute(script: JournalSchema.sourceRows) }
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
-                try Records(database: database).addStopsOfEarlierRelease()
+                if version <= 10 { try Records(database: database).addStopsOfEarlierRelease() }
                 try database.execute(script: JournalSchema.stamp)
             }
         } catch {
@@ -127,7 +128,8 @@ enum JournalMigration {
         try restoreNamedNonces(in: database)
         try database.execute(
             script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
-        try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.nodeCauses)
+        try database.execute(
+            script: JournalSchema.listsAndScreening + JournalSchema.nodeCauses + JournalSchema.sourceRows)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 11
+    static let version: Int64 = 12
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -78,6 +78,9 @@ enum JournalSchema {
     /// What version 11 adds, in both stores. A payment's review also gains its stops.
     static let heldLists = "ALTER TABLE lists ADD COLUMN is_held boolean;"
 
+    /// What version 12 adds, in both stores.
+    static let sourceRows = "ALTER TABLE payments ADD COLUMN source_row text;"
+
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
@@ -86,7 +89,7 @@ enum JournalSchema {
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
         let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + lists
         try database.execute(
-            script: "BEGIN; \(all) \(heldLists) \(stamp) PRAGMA application_id = \(application); COMMIT;")
+            script: "BEGIN; \(all) \(heldLists) \(sourceRows) \(stamp) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

@@ -40,13 +40,13 @@ struct ListCheck: Sendable {
     private indirect enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
-        case toPay(Payable, earlier: ReportedPayment?, Review, Background)
+        case toPay(Payable, earlier: PaymentReport?, Review, Background)
         /// It was cancelled before the journal had a payment for it.
         case cancelled(Payable)
         /// A person has rejected it, and the row doesn't ask again.
-        case rejected(Payable, earlier: ReportedPayment?, Rejection)
+        case rejected(Payable, earlier: PaymentReport?, Rejection)
         /// It is signed or cancelled, so a request changes nothing.
-        case settled(PaymentSummary, AccountRow, ReportedPayment)
+        case settled(PaymentSummary, PaymentReport)
     }
 
     /// How many rows one round trip to the journal looks up.
@@ -207,11 +207,11 @@ struct ListCheck: Sendable {
             // A payment with an unknown outcome is never signed again, so it must not count against the balance.
             let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
             return isSettled
-                ? .settled(payable.named.summary, report.account, report.reported)
+                ? .settled(payable.named.summary, report)
                 : try unsignedRow(written, payable, after: report, isList: isList, in: records)
         } catch {
             guard written.repeats(report, from: sender, among: payments) else { throw error }
-            return .settled(report.payment.summary, report.account, report.reported)
+            return .settled(report.payment.summary, report)
         }
     }
 
@@ -243,14 +243,14 @@ struct ListCheck: Sendable {
             isListHeld: try written.list.map { try records.isHeld(list: $0, caller: caller) } == true && report == nil,
             isHeldByLog: report == nil && payment.review.requiresApprovals)
         guard !corrects else {
-            return .toPay(payable, earlier: report?.reported, payment.corrected(by: order).review, background)
+            return .toPay(payable, earlier: report, payment.corrected(by: order).review, background)
         }
         let rejection =
             isList ? payment.review.rejectionOfRow(sendsAgain: terms.sendsAgain) : payment.rejection(repeatedBy: order)
         guard let rejection, !payment.continues(as: payments.caller) else {
-            return .toPay(payable, earlier: report?.reported, payment.accepting(order).review, background)
+            return .toPay(payable, earlier: report, payment.accepting(order).review, background)
         }
-        return .rejected(payable, earlier: report?.reported, rejection)
+        return .rejected(payable, earlier: report, rejection)
     }
 
     // MARK: The rules
@@ -270,9 +270,9 @@ struct ListCheck: Sendable {
         var checked = CheckedRow()
         switch row {
         case .invalid(let error): checked.error = SignerRefusal(error)
-        case .settled(let summary, let account, let payment):
-            checked.describe(summary, on: account.chain, from: account.sender)
-            checked.payment = payment
+        case .settled(let summary, let report):
+            checked.describe(summary, on: report.account.chain, from: report.account.sender)
+            checked.add(earlier: report)
         case .rejected(let payable, let earlier, let rejection):
             checked.describe(payable.named.summary, on: payable.named.chain, from: parts[payable.place]?.payer.address)
             checked.wasRejected = true
@@ -280,7 +280,7 @@ struct ListCheck: Sendable {
             checked.listRejected = rejection.listTime?.milliseconds
             checked.explanation = rejection.sentence
             checked.loggedStop = earlier == nil ? CheckedRow.held : nil
-            checked.payment = earlier
+            checked.add(earlier: earlier)
         case .cancelled(let payable):
             checked.describe(payable.named.summary, on: payable.named.chain, from: payable.payer.address)
             checked.loggedStop = CheckedRow.cancelled
@@ -295,7 +295,7 @@ struct ListCheck: Sendable {
             checked.waitsForBudget = outcome?.waitsForBudget == true
             checked.exceedsLimit = outcome?.exceedsLimit == true
             checked.explanation = outcome?.explanation
-            checked.payment = earlier
+            checked.add(earlier: earlier)
             checked.warning = review.doubt
             checked.corrects = background.corrects
             checked.isListHeld = background.isListHeld
@@ -318,6 +318,11 @@ extension SignerError {
 }
 
 extension CheckedRow {
+    fileprivate mutating func add(earlier report: PaymentReport?) {
+        payment = report?.reported
+        row = report?.payment.summary.sourceRow
+    }
+
     fileprivate mutating func describe(_ summary: PaymentSummary, on name: ChainName, from sender: Address?) {
         to = summary.recipient
         recipientName = summary.name

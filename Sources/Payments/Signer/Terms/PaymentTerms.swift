@@ -92,7 +92,7 @@ struct PaymentTerms: Sendable {
         let (written, sender) = try (WrittenPayment(order.terms), WrittenPayment.sender(order.from))
         var known: PaymentReport?
         do {
-            known = try await pay(written, from: sender, toWallet: order.toWallet, deposit: deposit)
+            known = try await pay(written, from: sender, toWallet: order.toWallet, row: order.row, deposit: deposit)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
@@ -108,7 +108,7 @@ struct PaymentTerms: Sendable {
 
     /// - Returns: the payment, if its engine still has it.
     private func pay(
-        _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?, deposit: Payer?
+        _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?, row: String?, deposit: Payer?
     ) async throws -> PaymentReport? {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written], adding: deposit)
         let (place, payer, names) = try choice.choose(for: written, from: sender)
@@ -117,6 +117,7 @@ struct PaymentTerms: Sendable {
         summary.toWallet = toWallet
         summary.fromWallet = payer.depositWallet
         summary.list = written.list
+        summary.sourceRow = row
         do {
             let resolved = try await payments.chains[place].accept(named, from: payer)
             let report = try await resolved.pay(written.id, written.note, summary, written.review)

@@ -62,6 +62,7 @@ package struct CheckedRow: APIObject {
     package var corrects = false
     package var isListHeld = false
     package var loggedStop: String?
+    package var row: String?
 
     package static let members: [Member<Self>] = [
         Member(
@@ -105,6 +106,7 @@ package struct CheckedRow: APIObject {
         Member(
             \.loggedStop, "stopped", Forms.word([cancelled, held]).optional,
             "Set if the journal doesn't have the payment, but it was stopped before, as the audit log shows."),
+        Member(\.row, "row", Text().optional, "The `row` that `payment` was requested with."),
     ]
 
     package init() {}

@@ -61,6 +61,10 @@ package struct PaymentOrder: APIObject {
     package var terms = OrderTerms()
     package var from: String?
     package var toWallet: OwnWallet?
+    package var row: String?
+
+    /// The size limit for ``row``.
+    package static let mostRowBytes = 4096
 
     package static let members: [Member<Self>] =
         OrderTerms.members.map { $0.inside(\Self.terms) } + [
@@ -68,6 +72,9 @@ package struct PaymentOrder: APIObject {
             Member(
                 \.toWallet, "to_wallet", ownWallet.optional,
                 "Which of your own wallets has the recipient address, for rules with `to_wallets` or `to_seed_types`."),
+            Member(
+                \.row, "row", Text(1...mostRowBytes).optional,
+                "What `renclave send` remembers of a file's row. The signer only stores it, and a check returns it."),
         ]
 
     static let senderSummary =

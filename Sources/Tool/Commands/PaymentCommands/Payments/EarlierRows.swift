@@ -6,49 +6,60 @@ import QuotedText
 import SignerAPI
 import SignerClient
 import Tables
+import TextFormats
 
 /// The rows of a list that aren't paid now, because the journal already has a payment with their ID.
 struct EarlierRows {
     private struct Row {
         let row: PaymentList.Row
         let payment: ReportedPayment
+        let isRemembered: Bool
+        var doubt: RowDetails.Doubt?
 
         var isPaid: Bool { payment.state == .mined }
-        var day: String { String((payment.blockTime ?? payment.created).prefix(10)) }
+        var time: String { max(payment.blockTime ?? "", payment.created) }
+        var day: String { String(time.prefix(10)) }
+        var event: String { "\(row.id.quoted) was \(isPaid ? "paid" : "requested") on \(day)" }
         var hasOtherNote: Bool { (payment.note ?? "").trimmed != (row.note ?? "").trimmed }
 
         var sentence: String {
             let list = payment.list.map { "in the list \($0.quoted)" } ?? "outside any list"
             let note = payment.note.map { ", with the note \($0.shown)" } ?? ", without a note"
-            return "\(row.id.quoted) was \(isPaid ? "paid" : "requested") on \(day) \(list)\(hasOtherNote ? note : "")."
+            return "\(event) \(list)\(hasOtherNote ? note : "")."
         }
     }
 
-    private let paidDays: [String]
-    /// Those that may be another debt with the same ID.
-    private let doubtful: [Row]
+    private let rows: [Row]
+    /// Those that came with another list or another note.
+    private let moved: [Row]
 
     /// - Parameter name: the file's own, even if its open rows continue another list.
-    init(in plan: PayoutPlan, name: String?) {
-        let rows = plan.items.compactMap { item -> Row? in
+    init(in plan: PayoutPlan, name: String?, consent: RowDetails.Consent, now: Moment) {
+        rows = plan.items.compactMap { item -> Row? in
             guard plan.isList, let payment = item.entry.payment, payment.state == .mined || payment.isOpen else {
                 return nil
             }
-            return Row(row: item.row, payment: payment)
+            let remembered = item.entry.rememberedRow
+            var row = Row(row: item.row, payment: payment, isRemembered: remembered != nil)
+            // The sender confirms a correction, and its row then replaces the earlier one.
+            guard !item.entry.corrects else { return row }
+            let paid = row.isPaid ? row.time : nil
+            row.doubt = item.details?.doubt(remembered: remembered, paid: paid, now: now, given: consent)
+            return row
         }
-        paidDays = rows.filter(\.isPaid).map(\.day).sorted()
         // An edited file has another name, and still continues its open rows.
-        doubtful = rows.filter {
+        moved = rows.filter {
             $0.hasOtherNote || $0.payment.list != name && ($0.isPaid || $0.payment.list != plan.terms.name)
         }
     }
 
-    /// Counts the paid rows, and names the doubtful ones among them.
+    /// Counts the paid rows, and names those that came with another list or note.
     var lines: [String] {
+        let paidDays = rows.filter(\.isPaid).map(\.day).sorted()
         guard let first = paidDays.first, let last = paidDays.last else { return [] }
         let days = first == last ? "on \(first)" : "between \(first) and \(last)"
         let count = "\(RowSummary.count(paidDays.count, "row")) \(paidDays.count == 1 ? "was" : "were")"
-        let named = doubtful.filter(\.isPaid).map { each in
+        let named = moved.filter(\.isPaid).map { each in
             RowSummary.Line(
                 row: each.row.number, text: "Row \(each.row.number): \(each.sentence)",
                 kind: "\(each.hasOtherNote) \(each.payment.list ?? "")")
@@ -57,13 +68,46 @@ struct EarlierRows {
             + RowSummary.folding(named).map { "  \($0)" }
     }
 
-    /// For a list in which no one has said that this column has the IDs.
-    func faults(ifIDsAreGuessedFrom heading: String) -> [PaymentList.Fault] {
-        let option = ColumnChoices.option(.meaning("id"), for: heading)
-        return doubtful.map { each in
-            PaymentList.Fault(
-                row: each.row.number,
-                "\(each.sentence) If this is a new payment, give it a new ID. If it's the same one, add \(option)")
+    /// One for each row that may be another debt with the same ID.
+    ///
+    /// - Parameter heading: that of the IDs, if it only suggests them. It matters only for payments whose row the
+    ///   journal doesn't remember.
+    func faults(ifIDsAreGuessedFrom heading: String?) -> [PaymentList.Fault] {
+        let unconfirmed = rows.filter { if case .differs? = $0.doubt { false } else { $0.doubt != nil } }
+        let confirmation = "--paid-by \(unconfirmed.map(\.day).max() ?? "")"
+        let guess = heading.map { ColumnChoices.option(.meaning("id"), for: $0) }
+        let suspects = Set(moved.filter { !$0.isRemembered }.map(\.row.number))
+        return rows.compactMap { each -> PaymentList.Fault? in
+            var (cause, options) = (each.sentence, [String]())
+            switch each.doubt {
+            case .differs(let differences)?:
+                cause = "\(each.event) for another row: \(differences.map(\.words).joined(separator: "; "))."
+                options = differences.map(\.option)
+            case .old?:
+                cause += " That is over \(RowDetails.daysOfRepeats) days ago, and there is no date or invoice number "
+                cause += "to compare."
+                options = [confirmation]
+            case .datedLater(let column, let date)?:
+                cause += " The journal doesn't have that row, and this one has the later \(column.shown) \(date.shown)."
+                options = [confirmation]
+            case nil: break
+            }
+            if let guess, suspects.contains(each.row.number) { options.append(guess) }
+            guard !options.isEmpty else { return nil }
+            let advice = "If this is a new payment, give it a new ID. If it's the same one, add"
+            return PaymentList.Fault(row: each.row.number, "\(cause) \(advice) \(options.joined(separator: " "))")
         }
+    }
+}
+
+extension RowDetails.Difference {
+    fileprivate var words: String {
+        guard let old else { return "its \(heading.shown) has changed to \(new.shown)" }
+        return "its \(heading.shown) was \(old.shown), and is now \(new.shown)"
+    }
+
+    fileprivate var option: String {
+        let isPlain = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-")
+        return "--may-differ \((isPlain ? heading : heading.lettersAndDigits).shellWord)"
     }
 }

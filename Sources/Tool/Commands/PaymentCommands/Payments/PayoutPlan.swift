@@ -21,6 +21,8 @@ struct PayoutPlan {
     /// A row without a fault.
     struct Item {
         let row: PaymentList.Row
+        /// nil for a single payment.
+        let details: RowDetails?
         var entry: CheckedRows.Entry
         let isInList: Bool
         let isHeld: Bool
@@ -109,7 +111,9 @@ struct PayoutPlan {
             case .failure(let refusal):
                 faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
             case .success(let entry):
-                let item = Item(row: row, entry: entry, isInList: isList, isHeld: terms.requiresApprovals)
+                let item = Item(
+                    row: row, details: list.details[row.number], entry: entry, isInList: isList,
+                    isHeld: terms.requiresApprovals)
                 if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
                 } else if item.isDue, let refusal = item.lastingRefusal(under: terms) {
@@ -130,6 +134,7 @@ struct PayoutPlan {
     func terms(of item: Item) -> ListTerms {
         var own = terms
         own.corrections = item.entry.corrects ? [item.row.id] : []
+        own.row = item.details?.stored
         return own
     }
 
@@ -165,8 +170,12 @@ struct PayoutPlan {
         ] {
             sentence = FieldFault.message(sentence, about: field, subject: "The \(noun) \(value.shown)")
         }
-        guard let hint = refusal.fields.hint else { return sentence }
-        return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
+        if let hint = refusal.fields.hint { sentence += " Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")" }
+        let symbol = String(row.amount.split(separator: " ").last ?? "")
+        guard refusal.fields.field == "amount", let token = AmountUnit(fiat: symbol)?.usualToken,
+            refusal.reason == Reason.outOfRange.rawValue
+        else { return sentence }
+        return "\(sentence) To pay a file in \(token), add --asset \(token)"
     }
 
     var lists: FileLists { FileLists(holding: items.compactMap(\.entry.payment)) }

@@ -49,6 +49,9 @@ struct PayoutPlanner {
         }
         if correcting != terms { checked = try await client.check(list.rows, from: sender, under: correcting) }
         list.refuseMarkedRows(given: checked.response)
+        try await list.refuseOtherAddresses(given: checked.response) {
+            try await client.check($0, from: sender).response
+        }
         return PayoutPlan(list, checked, isList: isList, terms: terms, mayCorrect: mayCorrect)
     }
 

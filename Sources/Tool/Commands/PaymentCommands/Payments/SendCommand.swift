@@ -38,7 +38,7 @@ struct SendCommand: ToolCommand {
             "renclave send --file payouts.csv --hold",
             "renclave send --file payouts.csv --correct --yes",
             "renclave send --file payouts.csv --cancel",
-            "renclave send --file export.csv --column Payee=to --ignore Status",
+            "renclave send --file export.csv --column Payee=to --accept Status=Pending --asset USDC",
         ])
 
     @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
@@ -61,6 +61,20 @@ struct SendCommand: ToolCommand {
     var file: String?
 
     @OptionGroup var table: TableOptions
+
+    @Option(help: ArgumentHelp("The asset of every row of the file, such as USDC.", valueName: "symbol"))
+    var asset: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Let a column differ from the row that an ID was paid for. Can be repeated.", valueName: "heading"))
+    var mayDiffer: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Confirm that the rows which were paid on or before this day (UTC) aren't new debts.",
+            valueName: "YYYY-MM-DD"))
+    var paidBy: String?
 
     @Option(
         name: .customLong("list"),
@@ -109,6 +123,12 @@ struct SendCommand: ToolCommand {
         guard listName.map(PaymentList.isName) ?? true else {
             throw ValidationError("--list must be 1 to \(PaymentList.mostNameBytes) bytes of visible text.")
         }
+        guard file != nil || asset == nil && mayDiffer.isEmpty && paidBy == nil else {
+            throw ValidationError("--asset, --may-differ and --paid-by require --file.")
+        }
+        if let paidBy, Moment(dayOrTime: paidBy)?.rfc3339.prefix(10) != paidBy[...] {
+            throw ValidationError("--paid-by must be a day, such as 2026-10-31.")
+        }
         guard file != nil || !cancel else {
             throw ValidationError("--cancel requires --file. For one payment, use renclave payments cancel.")
         }
@@ -135,12 +155,11 @@ struct SendCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var list = try list(in: session)
+        let list = try await self.list(in: session)
         if let unclear = list.unclearColumns {
             try report(list.faults, in: session)
             throw unclear
         }
-        if let chain { list.require(chain: chain) }
         do {
             return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
                 try await send(list, through: $0, in: session)
@@ -172,8 +191,9 @@ struct SendCommand: ToolCommand {
         var terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
         if correct { terms.corrections = Set(list.rows.map(\.id)) }
         var plan = try await planner.plan(under: terms, isNamed: listName != nil)
-        let earlier = EarlierRows(in: plan, name: name)
-        let doubts = list.guessedIDHeading.map(earlier.faults) ?? []
+        let consent = RowDetails.Consent(mayDiffer: mayDiffer, paidBy: paidBy)
+        let earlier = EarlierRows(in: plan, name: name, consent: consent, now: .now)
+        let doubts = earlier.faults(ifIDsAreGuessedFrom: list.guessedIDHeading)
         if plan.faults.isEmpty, doubts.isEmpty { plan = try await planner.offeringChoices(for: plan) }
         let names = plan.lists.names(given: listName).union([plan.terms.name].compactMap(\.self))
         guard plan.faults.isEmpty, doubts.isEmpty else {
@@ -293,11 +313,41 @@ struct SendCommand: ToolCommand {
             "The list has \(RowSummary.count(count, "invalid row")). Nothing was paid\(open > 0 ? earlier : "").")
     }
 
-    private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {
-        if let file {
-            return try PaymentList(
-                file: table.contents(of: file, in: session), choices: table.choices(), isToCancel: cancel)
+    private func list(in session: CommandSession) async throws -> PaymentList {
+        guard let file else { return try onChain(singlePayment()) }
+        let (contents, choices) = (try table.contents(of: file, in: session), try table.choices())
+        func read(isToCancel: Bool, paidRows: Set<Int> = []) throws -> PaymentList {
+            try onChain(
+                PaymentList(file: contents, choices: choices, asset: asset, isToCancel: isToCancel, paidRows: paidRows))
         }
+        let list = try read(isToCancel: cancel)
+        guard list.unclearColumns != nil, !cancel else { return list }
+        // People mark the rows that they have paid. Such a mark decides nothing if the journal agrees.
+        let paid = try await paidRows(among: read(isToCancel: true).rows, in: session)
+        return paid.isEmpty ? list : try read(isToCancel: false, paidRows: paid)
+    }
+
+    /// Empty without a signer, so that every row counts as unpaid, and the file is refused.
+    private func paidRows(among rows: [PaymentList.Row], in session: CommandSession) async throws -> Set<Int> {
+        guard !rows.isEmpty else { return [] }
+        do {
+            let checked = try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
+                try await $0.check(rows, from: from).response.payments
+            }
+            return Set(zip(rows, checked).filter { $0.1.payment?.state == .mined }.map { $0.0.number })
+        } catch let failure as CommandFailure {
+            session.output.failure(failure)
+            return []
+        }
+    }
+
+    private func onChain(_ given: PaymentList) -> PaymentList {
+        var list = given
+        if let chain { list.require(chain: chain) }
+        return list
+    }
+
+    private func singlePayment() throws(CommandFailure) -> PaymentList {
         let written = amount.joined(separator: " ")
         do {
             let amount = try TypedAmount(written).text
