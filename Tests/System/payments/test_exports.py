@@ -34,10 +34,10 @@ def test_a_reference_that_was_paid_last_month_stops_the_list_and_a_repeat_does_n
     again = send(payer, "month.csv", january)
     assert re.search(r"2 rows were paid earlier, on \d{4}-", again) and "Row " not in again
     february = header + "Ann,9,USD,Rent unit 4,February\nBen,6,USD,NW-117,Hosting\n"
-    for content in february, february.replace("February", "January"), january.replace("January", "February"):
-        assert "--column Reference=id" in send(payer, "month.csv", content, code=1)
+    for content in february, january.replace("January", "February"):
+        assert "--may-differ Description" in send(payer, "month.csv", content, "--column Reference=id", 1)
     assert payer.dollars(BEN) == 7 * DOLLAR
-    said = send(payer, "month.csv", february, "--column Reference=id")
+    said = send(payer, "month.csv", february, "--may-differ Description")
     assert re.search(r'Row 2: "Rent unit 4" was paid on .* in the list "month-.*, with the note "January"', said)
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (9 * DOLLAR, 13 * DOLLAR)
 

@@ -67,7 +67,8 @@ def test_a_file_of_deposits_names_the_same_wallets_in_every_form(trial, instance
         with subtests.test(form):
             shown = balances(content).stdout
             assert all(address in shown for address in addresses)
-    changed = {"was ever used": table(rows).replace("\n00", "\n"), "spreadsheet": table(rows).replace("0042", "42.0")}
+    changed = {"was ever used": table(rows).replace("\n00", "\n"),
+               "changed by a spreadsheet": table(rows).replace("0042", "42.0")}
     for cause, content in (damaged_forms(rows) | {cause: text.encode() for cause, text in changed.items()}).items():
         with subtests.test(cause):
             assert cause in balances(content, 1).stderr
