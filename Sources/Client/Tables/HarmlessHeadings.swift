@@ -70,7 +70,7 @@ package enum HarmlessHeadings {
         let isOptional = isOfTimes && (!timesCanStop || !optionalTimes.isDisjoint(with: words))
         return { cell, _ in
             guard !cell.isEmpty else { return isOptional }
-            return (isOfTimes ? CellTime(orCount: cell) : CellTime(cell))?.isPast(at: now) == true
+            return (isOfTimes ? CellDate(exactlyOrCount: cell) : CellDate(exactly: cell))?.isPast(at: now) == true
         }
     }
 

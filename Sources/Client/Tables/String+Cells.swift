@@ -30,7 +30,7 @@ extension String {
 
     /// Whether it is a number, perhaps in a currency or accounting format, and not a date.
     package var isQuantity: Bool {
-        contains(where: \.isDigit) && CellTime(self) == nil
+        contains(where: \.isDigit) && CellDate(exactly: self) == nil
             && allSatisfy { $0.isDigit || $0.isWhitespace || $0.isCurrencySymbol || ".,'’-−()%".contains($0) }
     }
 

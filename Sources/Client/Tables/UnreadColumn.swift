@@ -52,7 +52,8 @@ package struct UnreadColumn {
         self.accepted = accepted
         // A person who names a value that needs no option, such as one department, means that no other may pass.
         let isNarrowed = accepted.contains { value in
-            value != ColumnChoices.anyNumber && CellTime(value) == nil && isHarmless(value, SavedTable.Row(number: 0))
+            value != ColumnChoices.anyNumber && CellDate(exactly: value) == nil
+                && isHarmless(value, SavedTable.Row(number: 0))
         }
         if isNarrowed { self.isHarmless = { _, _ in false } } else { self.isHarmless = isHarmless }
     }
@@ -92,7 +93,7 @@ package struct UnreadColumn {
         if hasTooManyValues { return true }
         guard doubtful.count * 2 > rowCount, !hasObjections else { return false }
         let areCodes = doubtful.allSatisfy {
-            $0.text.count > 2 && $0.text.contains(where: \.isDigit) && CellTime($0.text) == nil
+            $0.text.count > 2 && $0.text.contains(where: \.isDigit) && CellDate(exactly: $0.text) == nil
         }
         return doubtful.count >= Self.fewestFreeTexts || areCodes && !Verdicts.isAsked(by: heading)
     }

@@ -98,7 +98,7 @@ struct DetailColumn: Sendable {
         {
             return number(in: text)
         }
-        let runs = SimilarIDs.runs(of: PaymentID(text).text.lowercased()[...])
+        let runs = CellDate.runs(of: PaymentID(text).text.lowercased()[...])
         return runs.filter { run in run.contains { $0.isLetter || $0.isNumber } && !paidWords.contains(String(run)) }
             .map { $0.allSatisfy(\.isDigit) ? withoutLeadingZeros($0) : String($0) }.joined(separator: " ")
     }
@@ -128,13 +128,13 @@ extension DetailColumn.Cell {
         case .other: false
         case .invoice: plain.contains { $0.isDigit && $0 != "0" }
         case .date, .dueDate:
-            CellDate(text) != nil || text.count(where: \.isDigit) > 4 || SimilarIDs.month(named: plain[...]) != nil
+            CellDate(text) != nil || text.count(where: \.isDigit) > 4 || CellDate.month(named: plain[...]) != nil
         }
     }
 
     /// A line of what the journal stores. Names and other people's details get there only as digests.
     var stored: String {
-        let isDate = SimilarIDs.day(ofSerial: text) == nil && CellDate(text) != nil
+        let isDate = CellDate.day(ofSerial: text) == nil && CellDate(text) != nil
         let isShort = text.utf8.count <= 64 && text.unicodeScalars.allSatisfy { $0.value >= 0x20 }
         return column.key + (isShort && (isDate || identifiesDebt) ? "=\(text)" : digest)
     }

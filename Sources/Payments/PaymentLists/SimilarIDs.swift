@@ -20,14 +20,6 @@ package struct SimilarIDs: Sendable {
         case partOfDate([Int])
     }
 
-    /// In English and German. Their first three letters are enough.
-    private static let months = [
-        ["january", "januar"], ["february", "februar"], ["march", "märz", "mrz"], ["april"], ["may", "mai"],
-        ["june", "juni"], ["july", "juli"], ["august"], ["september"], ["october", "oktober"], ["november"],
-        ["december", "dezember"],
-    ]
-    /// The days since 1900 that a date cell shows as a number, for the years 1982 to 2064.
-    private static let serialDays = 30_000...60_000
     /// Spreadsheets keep this many digits of a number.
     private static let keptDigits = 15
 
@@ -70,7 +62,7 @@ package struct SimilarIDs: Sendable {
     private static func textKey(of id: String) -> Key {
         let seen = id.trimmed.unicodeScalars.map { $0.properties.isWhitespace ? " " : $0 }.filter(\.isVisible)
         let text = Substring(String(String.UnicodeScalarView(seen)).lowercased()).drop { "+'".contains($0) }
-        let runs = runs(of: text)
+        let runs = CellDate.runs(of: text)
         if runs.count == 3, runs[0].isNumeral, runs[2].isNumeral, runs[1] == "." || runs[1] == "," {
             let fraction = runs[2].dropLast(runs[2].reversed().prefix { $0 == "0" }.count)
             return .text(String(runs[0].drop { $0 == "0" }) + (fraction.isEmpty ? "" : ".\(fraction)"))
@@ -88,28 +80,16 @@ package struct SimilarIDs: Sendable {
 
     /// nil unless it has two or three numbers or months, and nothing else but separators.
     private static func dateNumbers(in id: String) -> [Int]? {
-        var text = day(ofSerial: id) ?? id.lowercased()
+        var text = CellDate.day(ofSerial: id) ?? id.lowercased()
         if let time = [" 00:00:00", " 00:00", " 0:00"].first(where: text.hasSuffix) { text.removeLast(time.count) }
         var numbers: [Int] = []
-        for run in runs(of: text[...]) where !run.allSatisfy({ " -./,".contains($0) }) {
-            guard let number = month(named: run) ?? (run.isNumeral && run.count <= 4 ? Int(run) : nil),
+        for run in CellDate.runs(of: text[...]) where !run.allSatisfy({ " -./,".contains($0) }) {
+            guard let number = CellDate.month(named: run) ?? (run.isNumeral && run.count <= 4 ? Int(run) : nil),
                 number < 100 || (1900..<2100).contains(number)
             else { return nil }
             numbers.append(number % 100)
         }
         return (2...3).contains(numbers.count) ? numbers : nil
-    }
-
-    /// Such as `2026-10-31` for `46326`.
-    static func day(ofSerial text: String) -> String? {
-        guard let days = Int(text), serialDays.contains(days) else { return nil }
-        return String(Moment(milliseconds: Int64(days - 25_569) * 86_400_000).rfc3339.prefix(10))
-    }
-
-    /// From 1, for a name in lower case.
-    static func month(named name: Substring) -> Int? {
-        guard name.count >= 3 else { return nil }
-        return months.firstIndex { $0.contains { $0.hasPrefix(name) } }.map { $0 + 1 }
     }
 
     /// A spreadsheet completes two numbers with the day 1, or with a year at either end.
@@ -121,21 +101,10 @@ package struct SimilarIDs: Sendable {
     }
 
     private static func format(of id: String) -> String {
-        runs(of: id[...]).map { $0.isNumeral ? ($0.count > 2 ? "N" : "n") : $0.allSatisfy(\.isLetter) ? "m" : $0 }
-            .joined()
-    }
-
-    /// Splits a text where digits, letters and other characters meet.
-    static func runs(of text: Substring) -> [Substring] {
-        func kind(_ character: Character) -> Int {
-            character.isASCII && character.isNumber ? 0 : character.isLetter ? 1 : 2
+        CellDate.runs(of: id[...]).map {
+            $0.isNumeral ? ($0.count > 2 ? "N" : "n") : $0.allSatisfy(\.isLetter) ? "m" : $0
         }
-        var (runs, rest) = ([Substring](), text)
-        while let first = rest.first {
-            runs.append(rest.prefix { kind($0) == kind(first) })
-            rest = rest.dropFirst(runs[runs.count - 1].count)
-        }
-        return runs
+        .joined()
     }
 }
 

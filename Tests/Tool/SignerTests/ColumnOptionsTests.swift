@@ -185,8 +185,13 @@ struct ColumnOptionsTests {
     func pastDates() throws {
         // 2027-01-09 at noon.
         let now = Moment(milliseconds: 1_799_496_000_000)
-        #expect(CellTime("01/01/2027")?.isPast(at: now) == true && CellTime("Jan 9, 2027")?.isPast(at: now) == true)
-        #expect(CellTime("01/02/2027")?.isPast(at: now) == false && CellTime("2027-01-11")?.isPast(at: now) == false)
-        #expect(CellTime("declined 3 2026") == nil && CellTime("1,012.00") == nil)
+        #expect(
+            CellDate(exactly: "01/01/2027")?.isPast(at: now) == true
+                && CellDate(exactly: "Jan 9, 2027")?.isPast(at: now) == true)
+        #expect(
+            CellDate(exactly: "01/02/2027")?.isPast(at: now) == false
+                && CellDate(exactly: "2027-01-11")?.isPast(at: now) == false)
+        #expect(CellDate(exactly: "declined 3 2026") == nil && CellDate(exactly: "1,012.00") == nil)
+        #expect(CellDate(exactly: "46326") == nil && CellDate(exactly: "2020-01-01 10:00 cancelled") == nil)
     }
 }

@@ -104,7 +104,7 @@ struct ListMeaningTests {
             "Status|Approved|Unpaid", "Status||", "Business unit|a|b", "customer_id|1042|1043",
             "Supplier No.|V-1|V-2", "Open Balance|1.00|2.00", "token_type|erc20|native", "POCity|Bonn|",
             "created_at|2020-12-02 10:00:00|2020-12-02T10:00:00.123Z", "Submitted|7/08/2020|31.10.20",
-            "updated_at||1606903200", "Joined|2 Jan 2020|March 3rd 2020", "Email|ann@example.com|", "Billable|yes|yes",
+            "updated_at||1606903200", "Joined|2 Jan 2020|March 3 2020", "Email|ann@example.com|", "Billable|yes|yes",
             "Address|\(address)|",
         ])
     func harmless(column: String) throws {
