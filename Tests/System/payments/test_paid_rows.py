@@ -4,12 +4,15 @@
 
 import contextlib
 import re
+import shutil
 import sqlite3
 
 import pytest
 from evm import DOLLAR
+from instances import ROOT
 from payer import ANN, BEN
 
+FILES = ROOT / "Tests/Vectors/files"
 OCTOBER = "ID,Name,to,amount,Date\nE-101,Ann,Ann,3 USD,2026-10-31\nE-102,Ben,Ben,2 USD,2026-10-31\n"
 NOVEMBER = OCTOBER.replace("10-31", "11-30")
 OTHER_DATE = 'its "Date" was "2026-10-31", and is now "2026-11-30"'
@@ -84,3 +87,34 @@ def test_a_reference_that_was_paid_before_the_upgrade_stops_another_list(payer):
     assert "--column Reference=id" in send(payer, february, code=1)
     send(payer, february, "--column Reference=id")
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (9 * DOLLAR, 3 * DOLLAR)
+
+
+def test_a_journal_that_was_rebuilt_from_the_log_stops_a_row_with_a_later_date(payer, folder):
+    payer.start().mint()
+    paid = OCTOBER.replace("2026", "2020")
+    send(payer, paid)
+    payer.settle()
+    payer.kill()
+    payer.state = folder / "new"
+    payer.start().reaches("E-102", "mined")
+    payer.reaches("E-101", "mined")
+    assert "2 rows were paid earlier" in send(payer, paid)
+    assert 'the later "Date" "2068-10-31"' in send(payer, paid.replace("2020", "2068"), code=1)
+
+
+@pytest.mark.both_stores
+def test_a_journal_of_version_39_opens_with_its_rows(payer, postgres, database):
+    payer.start().mint()
+    payer.stop()
+    # Each run has a new quorum key, and thus another address.
+    if database:
+        own = f"UPDATE renclave.accounts SET address = decode('{payer.address[2:]}', 'hex');"
+        postgres.sql((FILES / "39/journal.sql").read_text() + own, database)
+    else:
+        shutil.rmtree(payer.state)
+        shutil.copytree(FILES / "39/signer", payer.state)
+        with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
+            journal.execute("UPDATE accounts SET address = ?", [bytes.fromhex(payer.address[2:])])
+    payer.start()
+    said = send(payer, NOVEMBER.replace("E-102,Ben", "E-102,Bea"), code=1)
+    assert said.count(OTHER_DATE) == 2 and said.count('its "Name" has changed') == 1
