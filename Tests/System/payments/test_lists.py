@@ -79,7 +79,7 @@ def test_the_list_of_another_product_is_paid_or_refused_with_the_column_that_it_
     payer.start().mint()
     send_list(payer, f"Reference,Address,Amount,Currency\nc1,{ANN},120.50,USD\nc2,{BEN},0.25,ETH\n")
     said = send_list(payer, f"token_type,token_address,receiver,amount,id\nerc20,{TOKEN},{ANN},5,\n", 1).stderr
-    assert "The id column is empty." in said
+    assert "--asset" in said and "The id column is empty." in send(payer, "--file list.csv --asset USD", 1).stderr
     header = "token_type,token_address,receiver,amount,currency,payment_id\n"
     assert f'specifies the token "{BEN}"' in send_list(payer, header + f"erc20,{BEN},{ANN},5,USD,s1\n", 1).stderr
     send_list(payer, header + f"erc20,{TOKEN},{ANN},5,USD,s1\nnative,,{BEN},0.5,ETH,s2\n")

@@ -3,6 +3,7 @@
 """However a file was saved, it gives the clean file's result, or a message that names the cause."""
 
 import json
+import unicodedata
 
 from bookkeeping import PAYOUTS, Business
 from exports import Bookkeeper, table
@@ -45,7 +46,8 @@ def test_a_table_of_recipients_adds_the_same_people_in_every_form(office, subtes
     for form, content in harmless_forms(rows).items():
         with subtests.test(form):
             add(content)
-            added = {each["name"]: each["address"] for each in json.loads(file.read_text())["addresses"]}
+            entries = json.loads(file.read_text())["addresses"]
+            added = {unicodedata.normalize("NFC", each["name"]): each["address"] for each in entries}
             assert added == {"Zoë Example": ANN, "Kim Sample": BEN}
     for cause, content in damaged_forms(rows).items():
         with subtests.test(cause):

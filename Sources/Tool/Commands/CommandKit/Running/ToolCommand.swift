@@ -111,13 +111,14 @@ extension ParsableCommand {
         arguments.first == "sandbox" ? Array(arguments.prefix { $0 != "--" }) : arguments
     }
 
-    /// The arguments without a table's name, headings and row IDs, and without chains, of which there may be many.
+    /// The arguments without a table's name, headings, values and row IDs, or chains, of which there may be many.
     private static func withoutHeadings(_ arguments: [String]) -> [String] {
-        zip([""] + arguments, arguments).filter { before, argument in
-            let isHeading = ["--ignore", "--column", "--reject", "--list", "--address", "--node", "--from-block"]
-                .contains {
-                    before == $0 || argument.hasPrefix("\($0)=")
-                }
+        let options = [
+            "--accept", "--ignore", "--column", "--may-differ", "--reject", "--list", "--address", "--node",
+            "--from-block",
+        ]
+        return zip([""] + arguments, arguments).filter { before, argument in
+            let isHeading = options.contains { before == $0 || argument.hasPrefix("\($0)=") }
             return !isHeading || argument.split(whereSeparator: \.isWhitespace).count >= 12
         }.map(\.1)
     }
