@@ -82,7 +82,9 @@ package struct UnreadColumn {
     /// The cells that seem to say that their rows must be left out.
     private var objections: [Cell] {
         let isStop = Verdicts.isStop(heading: heading)
-        return doubtful.filter { Verdicts.speaksAgainst($0.text, underStop: isStop) }
+        return doubtful.filter {
+            Verdicts.speaksAgainst($0.text, underStop: isStop) || Verdicts.lacksApproval($0.text, under: heading)
+        }
     }
 
     var hasObjections: Bool { !objections.isEmpty }

@@ -16,6 +16,8 @@ enum Verdicts {
         "approval", "comment", "comments", "note", "notes", "memo", "remarks",
     ]
     private static let proofs: Set<String> = ["txid", "hash", "txhash", "until"]
+    private static let approvals: Set<String> = ["approved", "approver", "approval", "review", "authorized"]
+    private static let waits: Set<String> = ["pending", "awaiting", "waiting", "needs", "under"]
 
     /// The values that say that a row is still to be paid, in lower case and without spaces.
     static let open: Set<String> = ["approved", "unpaid", "notpaid", "topay", "due", "overdue", "open"]
@@ -28,6 +30,15 @@ enum Verdicts {
     /// Whether a cell under it, such as under `Paid on`, stops its row just by being filled.
     static func isStop(heading: String) -> Bool {
         heading.lowercaseWords.contains { hasStop($0) || proofs.contains($0) }
+    }
+
+    /// Whether a cell says that an approval is still missing, such as `0` under `Approved`, or `Awaiting Approval`.
+    static func lacksApproval(_ cell: String, under heading: String) -> Bool {
+        let (words, subject) = (cell.lowercaseWords, heading.lowercaseWords)
+        let isWaiting = !waits.isDisjoint(with: words)
+        if words.contains("unapproved") || isWaiting && words.contains(where: approvals.contains) { return true }
+        guard subject.contains(where: approvals.contains), !isStop(heading: heading) else { return false }
+        return isWaiting || words.isEmpty || cell == "0" || denials.contains(cell.lettersAndDigits)
     }
 
     static func speaksAgainst(_ cell: String, underStop: Bool) -> Bool {

@@ -54,6 +54,8 @@ struct ColumnOptionsTests {
         arguments: [
             ("Approved by", "Dana", "Rejected"), ("Type", "Bill", "Credit Note"), ("Tags", "rent", "On hold"),
             ("Paid on", "", "2020-01-01"), ("Amount paid", "0.00", "5.00"), ("Approved", "yes", "no"),
+            ("Approved", "1", "0"), ("Approved by", "Dana", "Pending"), ("Approved by", "Dana", ""),
+            ("Status", "Awaiting Payment", "Awaiting Approval"), ("Stage", "Ready", "Unapproved"),
         ])
     func objection(heading: String, good: String, bad: String) throws {
         let text = "id,to,amount,\(heading)\na,Ann,1 ETH,\(good)\nb,Bob,1 ETH,\(bad)"
@@ -166,6 +168,7 @@ struct ColumnOptionsTests {
         let checked = check(list.rows)
         try await list.refuseOtherAddresses(given: checked) { check($0) }
         #expect(list.faults.map(\.row) == [3])
+        #expect(list.faults.first?.sentence.hasSuffix("name it with --ignore.") == true)
         #expect(list.faults.first?.sentence.contains("at \(ann), but this row has the address \"\(other)\"") == true)
     }
 
