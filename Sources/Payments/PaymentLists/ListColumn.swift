@@ -71,7 +71,7 @@ enum ListColumn: String, ColumnRole {
         let words = Set(column.heading.lowercaseWords)
         let isOfFees = !words.isDisjoint(with: ["fee", "gas"])
         switch self {
-        case .id: return Self.rankAsID(column)
+        case .id: return column.isUnique ? Self.rankAsID(column) : nil
         case .to where column.hasOnly(\.isPayableAddress):
             return words.isDisjoint(with: ["from", "sender", "source", "refund", "token", "contract"]) ? 0 : nil
         case .to: return words == ["to"] || HarmlessHeadings.isPayee(column.heading) ? 1 : nil
@@ -84,9 +84,10 @@ enum ListColumn: String, ColumnRole {
         }
     }
 
-    private static func rankAsID(_ column: ColumnSample) -> Int? {
+    /// By its heading, whether or not its values repeat.
+    static func rankAsID(_ column: ColumnSample) -> Int? {
         let (words, plain) = (Set(column.heading.lowercaseWords), column.heading.lettersAndDigits)
-        guard words.isDisjoint(with: notIDs), column.isUnique else { return nil }
+        guard words.isDisjoint(with: notIDs) else { return nil }
         if plain == "paymentid" { return 0 }
         // Plain numbers may only count the lines.
         if plain == "id" { return column.hasOnly(\.isQuantity) ? 3 : 1 }

@@ -146,6 +146,21 @@ struct ListHeader {
         }
     }
 
+    /// Also those of ignored columns, because a hint offers to ignore the one that it doesn't propose.
+    var rivalIDs: [PaymentList.RivalID] {
+        let columns = layout.columns.filter {
+            $0.place != places[.id] && !termPlaces.contains($0.place)
+                && (Column.id.isNamed(by: $0.heading) || Column.rankAsID($0) != nil)
+        }
+        return columns.flatMap { column in
+            layout.rows.compactMap { row -> PaymentList.RivalID? in
+                let text = row[column.place]
+                guard (1...Self.mostNameBytes).contains(text.utf8.count) else { return nil }
+                return PaymentList.RivalID(row: row.number, heading: column.heading, id: PaymentID(text).text)
+            }
+        }
+    }
+
     // MARK: Rows
 
     /// By row number, for each amount that may continue in the next cell.

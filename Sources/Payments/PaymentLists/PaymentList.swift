@@ -55,6 +55,7 @@ package struct PaymentList: Sendable {
     /// By row number. The journal remembers them, to tell whether an ID comes again with the same row.
     package private(set) var details: [Int: RowDetails] = [:]
     private(set) var otherRecipients: [OtherRecipient] = []
+    var rivalIDs: [RivalID] = []
 
     /// A list of one, from the command line.
     package init(id: String, to: String, amount: String, note: String?) {
@@ -127,6 +128,7 @@ package struct PaymentList: Sendable {
         markedRows = MarkedRow.find(in: written, under: header)
         details = RowDetails.find(in: written, under: header.start.header, except: header.termPlaces)
         otherRecipients = header.otherRecipients
+        rivalIDs = header.rivalIDs
         let splitAmounts = header.flawsOfSplitAmounts(in: written)
         // `1.500` is clear only where other amounts have a decimal point, and none a decimal comma. Spreadsheets
         // separate cells with semicolons in just those countries where it means 1500.

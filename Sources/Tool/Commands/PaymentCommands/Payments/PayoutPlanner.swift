@@ -52,6 +52,11 @@ struct PayoutPlanner {
         try await list.refuseOtherAddresses(given: checked.response) {
             try await client.check($0, from: sender).response
         }
+        try await list.refuseRivalIDs(given: checked.response) { rows in
+            var lookup = ListTerms()
+            lookup.corrections = Set(rows.map(\.id))
+            return try await client.check(rows, from: sender, under: lookup).response
+        }
         return PayoutPlan(list, checked, isList: isList, terms: terms, mayCorrect: mayCorrect)
     }
 

@@ -72,6 +72,12 @@ struct SendCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
+            "Let a column hold IDs that were paid for other debts, such as staff numbers. Can be repeated.",
+            valueName: "heading"))
+    var mayRepeat: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
             "Confirm that the rows which were paid on or before this day (UTC) aren't new debts.",
             valueName: "YYYY-MM-DD"))
     var paidBy: String?
@@ -123,8 +129,8 @@ struct SendCommand: ToolCommand {
         guard listName.map(PaymentList.isName) ?? true else {
             throw ValidationError("--list must be 1 to \(PaymentList.mostNameBytes) bytes of visible text.")
         }
-        guard file != nil || asset == nil && mayDiffer.isEmpty && paidBy == nil else {
-            throw ValidationError("--asset, --may-differ and --paid-by require --file.")
+        guard file != nil || asset == nil && mayDiffer.isEmpty && mayRepeat.isEmpty && paidBy == nil else {
+            throw ValidationError("--asset, --may-differ, --may-repeat and --paid-by require --file.")
         }
         if let paidBy, Moment(dayOrTime: paidBy)?.rfc3339.prefix(10) != paidBy[...] {
             throw ValidationError("--paid-by must be a day, such as 2026-10-31.")
@@ -317,8 +323,10 @@ struct SendCommand: ToolCommand {
         guard let file else { return try onChain(singlePayment()) }
         let (contents, choices) = (try table.contents(of: file, in: session), try table.choices())
         func read(isToCancel: Bool, paidRows: Set<Int> = []) throws -> PaymentList {
-            try onChain(
-                PaymentList(file: contents, choices: choices, asset: asset, isToCancel: isToCancel, paidRows: paidRows))
+            var list = try PaymentList(
+                file: contents, choices: choices, asset: asset, isToCancel: isToCancel, paidRows: paidRows)
+            list.allowRepeats(under: mayRepeat)
+            return onChain(list)
         }
         let list = try read(isToCancel: cancel)
         guard list.unclearColumns != nil, !cancel else { return list }

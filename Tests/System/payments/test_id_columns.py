@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A row that was paid under one column's ID isn't paid again under another's."""
+
+from exports import Bookkeeper
+from payer import ANN, BEN
+
+
+def test_the_offered_id_column_does_not_pay_again_what_another_column_has_paid(payer):
+    keeper = Bookkeeper(payer)
+    keeper.pays("id,to,amount\n5,Ann,70 USDC\n", {ANN: 70})
+    bills = "id,Payment ID,to,amount\n5,NW-2291,Ann,70 USDC\n6,NW-2292,Ben,9 USDC\n"
+    keeper.keeps_offered_options(bills)
+    assert "Row 3" not in keeper.is_stopped(bills, "Row 2", 'under its "id", "5"', "--column id=id")
+    # The line number 5 now has another payment.
+    keeper.pays("id,Payment ID,to,amount\n5,NW-2292,Ben,9 USDC\n", {BEN: 9})
+
+    keeper.options = "--column id=id --ignore 'Payment ID'"
+    keeper.is_stopped(bills, "Row 3", '"NW-2292"')
+
+
+def test_a_staff_number_that_once_was_the_id_may_repeat_if_the_sender_says_so(payer):
+    keeper = Bookkeeper(payer)
+    keeper.pays("id,to,amount\nE-101,Ann,3 USDC\n", {ANN: 3})
+    november = "id,Employee ID,to,amount\nbonus-1,E-101,Ann,1 USDC\nslip-11,E-101,Ann,3 USDC\n"
+    assert "Row 2" not in keeper.is_stopped(november, "Row 3", "--may-repeat")
+    keeper.send(november, "--may-repeat 'Employee ID'")
+    keeper.is_stopped(november.replace("slip-11", "slip-12"), "Row 3", '"E-101"')
+    assert payer.payment("slip-11")["state"] == "mined"
+
+
+def test_a_name_that_the_rules_lack_is_paid_at_its_address_and_one_in_another_case_is_not(payer):
+    keeper = Bookkeeper(payer)
+    keeper.is_stopped(f"id,Vendor,to,amount\na,ANN,{BEN},2 USDC\n", "Row 2", "seem to know that name")
+    keeper.pays(f"id,Vendor,to,amount\na,Ben & Sons,{BEN},2 USDC\n", {BEN: 2})
