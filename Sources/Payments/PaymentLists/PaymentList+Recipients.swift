@@ -21,16 +21,15 @@ extension PaymentList {
         /// - Parameter lookup: the signer's response for a payment to this name.
         func fault(beside address: String, lookup: CheckedRow) -> Fault? {
             if let known = lookup.to { return fault(name: text, known: known, written: address) }
-            // The signer has a hint if the rules have the name in another case, for another chain, or with a memo.
-            let error = lookup.error?.fields
-            if error?.field == "to", error?.hint == nil { return nil }
+            // Otherwise, the rules have the name in another case, for another chain, or with a memo.
+            if lookup.isUnknownName { return nil }
             return fault(
                 "The rules don't have \(text.shown) at this row's address \(address), but seem to know that name.")
         }
 
         private func fault(_ cause: String) -> Fault {
-            let option = ColumnChoices.option(.ignored, for: heading)
-            let advice = "If the column \(heading.shown) doesn't say whom to pay, add \(option)"
+            // Nothing to paste: that option would let every later address in the column pass.
+            let advice = "Only if the column \(heading.shown) never says whom to pay, name it with --ignore."
             return Fault(row: row, "\(cause) Check which is right. \(advice)")
         }
     }

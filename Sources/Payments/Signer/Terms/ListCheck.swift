@@ -75,6 +75,11 @@ struct ListCheck: Sendable {
         var list = CheckedList()
         list.rulesVersion = Int64(clamping: rules.version)
         list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
+        let names = Set(rules.names.addresses.map { $0.name.lowercased() })
+        for place in rows.indices where list.payments[place].error?.fields.field == "to" {
+            let text = try? written[place].get().to.string()
+            list.payments[place].isUnknownName = text.map { !names.contains($0.lowercased()) } ?? true
+        }
         for case (let place, .toPay(let payable, _, _, _)) in rows.enumerated() where askingNode {
             guard let objection = try await parts[payable.place]?.objection(to: payable) else { continue }
             list.payments[place].forecast = SignerError.Cause.nodeRefused.rawValue

@@ -44,6 +44,7 @@ package struct CheckedList: APIObject {
 /// A row of a list, with its name and symbol resolved.
 package struct CheckedRow: APIObject {
     package var error: SignerRefusal?
+    package var isUnknownName = false
     package var to: String?
     package var recipientName: String?
     package var amount: String?
@@ -66,8 +67,11 @@ package struct CheckedRow: APIObject {
 
     package static let members: [Member<Self>] = [
         Member(
-            \.error, "error", SignerRefusal.form.optional, "Why the row is invalid. An invalid row has no other fields."
-        ),
+            \.error, "error", SignerRefusal.form.optional,
+            "Why the row is invalid. An invalid row has no other fields, except `unknown_name`."),
+        Member(
+            \.isUnknownName, "unknown_name", TrueOrAbsent(),
+            "With an error about `to`: true if the rules don't have that name, in any case or on any chain."),
         Member(\.to, "to", Text().optional, "The recipient's address."),
         Member(\.recipientName, "name", Text().optional, "The recipient's name in the rules."),
         Member(\.amount, "amount", Text().optional, "The amount, with its symbol."),
