@@ -38,7 +38,7 @@ struct SendCommand: ToolCommand {
             "renclave send --file payouts.csv --hold",
             "renclave send --file payouts.csv --correct --yes",
             "renclave send --file payouts.csv --cancel",
-            "renclave send --file export.csv --column Payee=to --accept Status=Pending --asset USDC",
+            "renclave send --file export.csv --accept Status=Pending --asset USDC",
         ])
 
     @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
