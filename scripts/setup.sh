@@ -96,6 +96,7 @@ nodejs|node|runs a server to compare with
 python3-venv|-|creates the environment for tools from PyPI
 openssl|openssl|creates a certificate
 haproxy|-|balances the load of a fleet
+strace|strace|counts the disk flushes of a signer
 '
 for_image='
 gcc|gcc|compiles the kernel and QEMU

@@ -13,6 +13,7 @@ import operator
 import os
 import pathlib
 import platform
+import re
 import signal
 import sys
 import tempfile
@@ -23,6 +24,7 @@ sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name)
              for name in ("Tests/System/kit", "scripts/machine")]
 import bench_calls
 import bench_ceremony
+import bench_commands
 import bench_database
 import bench_failover
 import bench_fleet
@@ -34,6 +36,7 @@ import bench_nodes
 import bench_payday
 import bench_ratios
 import bench_reconcile
+import bench_rented
 import bench_sandbox
 import bench_scrape
 import bench_signing
@@ -54,6 +57,8 @@ PARTS = {
     "signing": ("signatures under rules", bench_signing.measure),
     "calls": ("other calls, TLS and the signer", bench_calls.measure),
     "nodes": ("the calls that payments cost a node", bench_nodes.measure),
+    "rented": ("payments and sweeps with a node that is 100 ms away", bench_rented.measure),
+    "commands": ("the other commands and calls with that node", bench_commands.measure),
     "reconcile": ("reconciling many idle wallets", bench_reconcile.measure),
     "payday": ("a list that waits for approvals", bench_payday.measure),
     "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
@@ -114,6 +119,30 @@ GOALS = (
     ("node calls a minute while payments wait through a freeze, EVM", "≤ 1", "node_frozen_payments_ethereum"),
     ("the same on Solana", "≤ 1", "node_frozen_payments_solana"),
     ("the same on Tron", "≤ 1", "node_frozen_payments_tron"),
+    ("1,000 rows with a node 100 ms away, EVM, s", "≤ 50", "list_ethereum_seconds"),
+    ("the same from their last approval, s", "≤ 50", "approved_list_ethereum_seconds"),
+    ("node trips in sequence for each of those rows", "≤ 0.4", "list_ethereum_row_trips"),
+    ("the same for approved rows", "≤ 0.4", "approved_list_ethereum_row_trips"),
+    ("the signer's CPU for each row, ms", "reported", "list_ethereum_row_cpu_ms"),
+    ("1,000 rows with a node 100 ms away, Solana, s", "reported", "list_solana_seconds"),
+    ("the same from their last approval, s", "reported", "approved_list_solana_seconds"),
+    ("1,000 rows with a node 100 ms away, Tron, s", "reported", "list_tron_seconds"),
+    ("the same from their last approval, s", "reported", "approved_list_tron_seconds"),
+    ("node trips in sequence from POST payments to its broadcast, EVM", "≤ 4", "payment_ethereum_trips"),
+    ("the same on Solana", "reported", "payment_solana_trips"),
+    ("the same on Tron", "reported", "payment_tron_trips"),
+    ("rows signed before a payment that arrives behind 1,000, EVM", "≤ 10", "approved_list_ethereum_rows_ahead"),
+    ("the same on Solana", "≤ 10", "approved_list_solana_rows_ahead"),
+    ("the same on Tron", "≤ 10", "approved_list_tron_rows_ahead"),
+    ("send --dry-run of 200 rows with a node 100 ms away, EVM, s", "≤ 5", "dry_run_ethereum_seconds"),
+    ("the same on Solana", "≤ 5", "dry_run_solana_seconds"),
+    ("the same on Tron", "≤ 5", "dry_run_tron_seconds"),
+    ("node calls to sweep a deposit that needs gas, EVM", "≤ 15", "sweep_ethereum_deposit_calls"),
+    ("the same on Solana", "reported", "sweep_solana_deposit_calls"),
+    ("the same on Tron", "reported", "sweep_tron_deposit_calls"),
+    ("disk flushes for a row with SQLite", "≤ 3", "flushes_ethereum_row"),
+    ("the longest silence of those commands, s", "≤ 10", "rented_silence_seconds"),
+    ("the same for the other commands that use a node, s", "≤ 10", "commands_silence_seconds"),
     ("1,000 rows from their last approval until sent, over no approvals", "≤ 1.5", "payday_sent_ratio"),
     ("CPU for 1,000 waiting rows, over 100", "≤ 12", "payday_cpu_ratio"),
     ("bytes written for them, over 100", "≤ 12", "payday_bytes_ratio"),
@@ -169,6 +198,10 @@ def options():
                            help=f"measure only {words}, and write no report file")
     alone.add_argument("--figure", action="append", choices=bench_signing.FIGURES,
                        help="measure only this figure of signatures; can be repeated")
+    parser.add_argument("--case", type=re.compile, default="", metavar="PATTERN",
+                        help="with a distant node, measure only the matching cases, such as list_solana or ethereum")
+    parser.add_argument("--rows", type=int, default=1000,
+                        help="with a distant node, the rows of a pay run, at least 100; other inputs scale with it")
     parser.add_argument("--seconds", type=float, default=0.5, help="seconds of each load in a round, at most 10")
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
@@ -180,6 +213,8 @@ def options():
     # Calls are signed before their turn, and a caller's signature is valid for a minute.
     if not 0 < chosen.seconds <= 10 or chosen.rounds < 1:
         parser.error("--seconds must be above 0 and at most 10, and --rounds at least 1")
+    if chosen.rows < 100:
+        parser.error("--rows must be at least 100")
     chosen.only = "signing" if chosen.figure else chosen.only
     chosen.bin_dir = chosen.bin_dir.resolve()
     return chosen

@@ -30,17 +30,29 @@ BLOCK_SECONDS = {EVM: 2, Solana: 0.2, Tron: 3}  # The first is Base's.
 EVM_FINALITY = 12  # blocks. Base's own finality would take a quarter of an hour.
 
 
+def new_rows(ledger: Ledger, name: str, count: int, dollars: int = 1) -> list[dict[str, str]]:
+    """Each has a new recipient."""
+    return [{"id": each, "to": ledger.address_of(hashlib.sha256(each.encode()).digest()),
+             "amount": f"{dollars} {ledger.token}"} for each in (f"{name}-{number}" for number in range(count))]
+
+
+def write_list(trial: Company, name: str, rows: list[dict[str, str]]) -> str:
+    """Return the name of the file."""
+    trial.write(f"{name}.csv", "id,to,amount\n" + "".join(f"{','.join(row.values())}\n" for row in rows))
+    return f"{name}.csv"
+
+
 class Account:
     """A funded wallet with its signer, whose node is behind a provider."""
 
     def __init__(self, stack: contextlib.ExitStack, office: ChainOffice, family: type[Ledger], purpose: str,
-                 plan: Plan = UNLIMITED) -> None:
+                 plan: Plan = UNLIMITED, block_seconds: float | None = None) -> None:
         self.office, self.ledger, self.name = office, family(stack), f"{purpose}_{family.network}"
         ledger, wallet = self.ledger, office.members.caller(office.instance, seed_type="hot", seed_data=self.name)
         if family is EVM:
             ledger.node.chain.finality = EVM_FINALITY
-        ledger.deposit(wallet.call("/derive-address", chain=ledger.network)["address"], 10**6, 100 * ledger.float)
-        stack.enter_context(ledger.node.mining(BLOCK_SECONDS[family]))
+        ledger.deposit(wallet.call("/derive-address", chain=ledger.network)["address"], 10**8, 100 * ledger.float)
+        stack.enter_context(ledger.node.mining(block_seconds or BLOCK_SECONDS[family]))
         self.provider = stack.enter_context(Provider(ledger.node, plan).running())
         self.signer = stack.enter_context(running_signer(
             office.trial, office.instance.url, "--type", "hot", "--data", self.name, "--caller", "payouts.pem",
@@ -53,10 +65,8 @@ class Account:
             calls, self.provider.served = self.provider.served, collections.Counter()
         return calls
 
-    def rows(self, count: int) -> list[dict[str, str]]:
-        """Each has a new recipient."""
-        return [{"id": f"{self.name}-{number}", "to": self.ledger.address_of(hashlib.sha256(b"%d" % number).digest()),
-                 "amount": f"1 {self.ledger.token}"} for number in range(count)]
+    def rows(self, count: int, dollars: int = 1) -> list[dict[str, str]]:
+        return new_rows(self.ledger, self.name, count, dollars)
 
     def order(self, row: dict[str, str]) -> None:
         if "state" not in (response := self.signer.ask("payments", row)[1]):
@@ -65,11 +75,11 @@ class Account:
     def payment(self, row: dict[str, str]) -> dict:
         return self.signer.ask(f"payments/{row['id']}")[1]
 
+    def send_command(self, rows: list[dict[str, str]]) -> str:
+        return f"renclave send --file {write_list(self.office.trial, self.name, rows)} --signer {self.signer.url}"
+
     def send(self, rows: list[dict[str, str]]) -> None:
-        trial, file = self.office.trial, f"{self.name}.csv"
-        trial.write(file, "id,to,amount\n" + "".join(f"{','.join(row.values())}\n" for row in rows))
-        trial.run(self.office.instance.url,
-                  f"renclave send --file {file} --yes --timeout {LONG_PATIENCE} --signer {self.signer.url}")
+        self.office.trial.run(self.office.instance.url, f"{self.send_command(rows)} --yes --timeout {LONG_PATIENCE}")
 
     def calls_until_final(self, rows: list[dict[str, str]]) -> collections.Counter[str]:
         for row in rows:
@@ -79,7 +89,7 @@ class Account:
         return calls
 
     def check(self, rows: list[dict[str, str]]) -> None:
-        if any(self.ledger.dollars(row["to"]) != DOLLAR for row in rows):
+        if any(self.ledger.dollars(row["to"]) != int(row["amount"].split()[0]) * DOLLAR for row in rows):
             raise Failure(f"not each recipient of {self.name} was paid once")
 
     def figure(self, value: float, calls: collections.Counter[str], remark: str = "") -> dict:

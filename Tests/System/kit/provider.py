@@ -52,26 +52,54 @@ def rpc_error(call: dict, code: int, message: str) -> bytes:
     return json.dumps({"jsonrpc": "2.0", "error": {"code": code, "message": message}, "id": call.get("id")}).encode()
 
 
+class Trip(NamedTuple):
+    """One HTTP request, from its arrival until its response, with the names of its calls."""
+
+    began: float
+    ended: float
+    names: list[str]
+
+
+def in_sequence(trips: list[Trip]) -> list[Trip]:
+    """The longest series in which each trip began after the one before it had ended.
+
+    >>> trips = [Trip(0, 9, ["slow"]), Trip(1, 3, ["a"]), Trip(2, 4, ["beside a"]), Trip(3, 5, ["b"])]
+    >>> [each.names for each in in_sequence(trips)]
+    [['a'], ['b']]
+    """
+    series: list[Trip] = []
+    for trip in sorted(trips, key=lambda each: each.ended):
+        if not series or series[-1].ended <= trip.began:
+            series.append(trip)
+    return series
+
+
 class Provider(JSONServer):
-    """`served` and `refused` count calls by method, or by Tron's path. Each call in a batch counts."""
+    """`served` and `refused` count calls by method, or by Tron's path. Each call in a batch counts.
+
+    `trips` has the requests that have ended.
+    """
 
     def __init__(self, node: Any, plan: Plan, clock: Callable[[], float] = time.monotonic) -> None:
         super().__init__()
         self.node, self.plan, self.lock, self._clock = node, plan, threading.Lock(), clock
         self.served: collections.Counter[str] = collections.Counter()
         self.refused: collections.Counter[str] = collections.Counter()
+        self.trips: list[Trip] = []
         self._arrivals: collections.deque[float] = collections.deque()
         self._suspension_end = -math.inf
 
     def answer(self, method: str, path: str, headers: Any, body: bytes) -> tuple:
-        request = json.loads(body or "{}")
+        began, request = self._clock(), json.loads(body or "{}")
         calls = request if isinstance(request, list) else [request]
         names = [call.get("method") or "/".join(path.split("/")[-2:]) for call in calls]
         with self.lock:
             refusal = next(filter(None, map(self._refusal, names, calls)), None)
             (self.refused if refusal else self.served).update(names)
         time.sleep(self.plan.latency)
-        return refusal or self.node.answer(method, path, headers, body)
+        response = refusal or self.node.answer(method, path, headers, body)
+        self.trips.append(Trip(began, self._clock(), names))
+        return response
 
     def _refusal(self, name: str, call: dict) -> tuple | None:
         plan, now = self.plan, self._clock()
