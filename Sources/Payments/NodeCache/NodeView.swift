@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import SignerAPI
-import Synchronization
-package import TextFormats
+import TextFormats
 
 /// What a chain's node has said lately, for all payments from all addresses. It does no I/O.
 ///
@@ -17,7 +15,20 @@ package struct NodeView: Sendable {
         case reportedHead
         /// The blocks that a new transaction refers to.
         case anchor
+        case genesis
+        /// The header of the newest block, while surveys show this head.
+        case newestHeader(atHead: Int64?)
+        case finalizedHeader(atHead: Int64)
+        /// `isFinal` if it was requested after the node had shown that height as final.
+        case header(Int64, isFinal: Bool)
         case prices(of: [UInt8])
+        case rollupFee(forDataSize: Int)
+        /// The estimate for a sender's transaction.
+        case gas(of: [UInt8], effect: [UInt8])
+        /// The token is empty for the coin.
+        case balance(of: [UInt8], token: [UInt8])
+        /// Those of the Solana transactions that many addresses are looking for.
+        case statuses
         /// Empty for the coin.
         case gasForNewAccount(ofToken: [UInt8])
         case account([UInt8])
@@ -44,10 +55,14 @@ package struct NodeView: Sendable {
     private static let longestGapInBurst = Duration.seconds(3)
     /// One lifetime of a Solana transaction, whose blocks have thousands of signatures each.
     private static let mostBlocks = 160
+    /// More addresses than this are a crowd, whose surveys share more than the chain's head.
+    private static let mostSeparateSurveys = 8
 
     private var entries: [Fact: (value: any Sendable, time: Moment)] = [:]
     private var blocks: [Fact] = []
     private var bursts: [Series: (length: Int, last: Moment)] = [:]
+    /// The last survey of each address, with the transactions that it has looked for.
+    private var surveys: [[UInt8]: (ids: [[UInt8]], time: Moment)] = [:]
     private var nextCleaning = Moment(milliseconds: 0)
 
     /// nil if it's missing or too old. An entry from the future is too, in case the clock was set back.
@@ -70,6 +85,7 @@ package struct NodeView: Sendable {
         entries = entries.filter { !now.hasReached($0.value.time.adding(.settled)) }
         blocks.removeAll { entries[$0] == nil }
         bursts = bursts.filter { !now.hasReached($0.value.last.adding(.seconds(60))) }
+        surveys = surveys.filter { !now.hasReached($0.value.time.adding(.seconds(60))) }
     }
 
     /// Counts the start of a quote or a report.
@@ -88,6 +104,23 @@ package struct NodeView: Sendable {
     mutating func end(_ series: Series, at now: Moment) { bursts[series]?.last = now }
 
     mutating func endBurst(of series: Series) { bursts[series] = nil }
+
+    func isInBurst(_ series: Series, at now: Moment) -> Bool {
+        guard let burst = bursts[series] else { return false }
+        return burst.length > Self.shortestBurst && !now.hasReached(burst.last.adding(Self.longestGapInBurst))
+    }
+
+    /// - Returns: whether the address is one of a crowd.
+    mutating func beginSurvey(of address: [UInt8], lookingFor ids: [[UInt8]], at now: Moment) -> Bool {
+        if now.hasReached(nextCleaning) { forgetOldEntries(at: now) }
+        surveys[address] = (ids, now)
+        return surveys.count > Self.mostSeparateSurveys
+    }
+
+    /// The transactions that surveys have looked for since then.
+    func soughtIDs(since start: Moment) -> [[UInt8]] {
+        surveys.values.filter { $0.time.hasReached(start) }.flatMap { $0.ids }
+    }
 }
 
 extension Duration {
@@ -95,88 +128,6 @@ extension Duration {
     package static let settled = Duration.seconds(600)
     /// The age up to which the surveys of several addresses share a head. They begin with the same tick.
     package static let sameSurvey = Duration.milliseconds(200)
-}
-
-/// A ``NodeView`` with its clock and its lock.
-package final class SharedView: Sendable {
-    /// How old the entries that a quote uses may be.
-    package struct Ages {
-        package let chain: Duration
-        package let account: Duration
-    }
-
-    /// No transaction that expires is built from an older anchor.
-    package static let oldestAnchor = Duration.seconds(5)
-
-    private let view = Mutex(NodeView())
-    private let clock: @Sendable () -> Moment
-
-    package init(clock: @escaping @Sendable () -> Moment) { self.clock = clock }
-
-    package var now: Moment { clock() }
-
-    /// nil if it's missing or too old.
-    package func known<Value: Sendable>(_ fact: NodeView.Fact, youngerThan age: Duration) -> Value? {
-        view.withLock { $0.value(of: fact, youngerThan: age, at: now) }
-    }
-
-    /// Remembers what the node has just said.
-    package func record(_ value: some Sendable, as fact: NodeView.Fact) {
-        view.withLock { $0.record(value, as: fact, at: now) }
-    }
-
-    /// Asks the node, unless the view has the fact.
-    package func read<Value: Sendable>(
-        _ fact: NodeView.Fact, youngerThan age: Duration, _ ask: () async throws(SignerError) -> Value
-    ) async throws(SignerError) -> Value {
-        if let value: Value = known(fact, youngerThan: age) { return value }
-        let start = now
-        let value = try await ask()
-        view.withLock { $0.record(value, as: fact, at: start) }
-        return value
-    }
-
-    /// The same for what never changes once the node has it.
-    package func readOnce<Value: Sendable>(
-        _ fact: NodeView.Fact, _ ask: () async throws(SignerError) -> Value?
-    ) async throws(SignerError) -> Value? {
-        if let value: Value = known(fact, youngerThan: .settled) { return value }
-        guard let value = try await ask() else { return nil }
-        record(value, as: fact)
-        return value
-    }
-
-    /// Call ``endQuote(of:)`` afterwards.
-    package func beginQuote(of payer: [UInt8]) -> Ages {
-        view.withLock { view in
-            Ages(
-                chain: view.begin(.allQuotes, at: now) ? Self.oldestAnchor : .zero,
-                account: view.begin(.quotes(of: payer), at: now) ? .seconds(10) : .zero)
-        }
-    }
-
-    /// Ends what `beginQuote` has begun.
-    package func endQuote(of payer: [UInt8]) {
-        view.withLock { view in
-            view.end(.allQuotes, at: now)
-            view.end(.quotes(of: payer), at: now)
-        }
-    }
-
-    /// The next quotes read afresh if the chain has outrun the shared anchor, as when a node catches up.
-    package func checkAnchor<Anchor: Sendable>(isOutrun: (Anchor) -> Bool) {
-        guard let anchor: Anchor = known(.anchor, youngerThan: Self.oldestAnchor), isOutrun(anchor) else { return }
-        view.withLock { $0.endBurst(of: .allQuotes) }
-    }
-
-    /// A client that reads a thousand payments must not cost a thousand calls.
-    package func headForReport(_ ask: () async throws(SignerError) -> Int64) async throws(SignerError) -> Int64 {
-        let isInBurst = view.withLock { $0.begin(.reports, at: now) }
-        return try await read(.reportedHead, youngerThan: isInBurst ? .seconds(1) : .zero, ask)
-    }
-}
-
-/// A node whose responses go into a view.
-package protocol ViewedNode {
-    var shared: SharedView { get }
+    /// The age up to which the quote of a sweep's step uses what the sweep has read to decide on that step.
+    package static let sameStep = Duration.seconds(5)
 }

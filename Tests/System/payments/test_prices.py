@@ -2,8 +2,10 @@
 # Copyright (c) the renclave authors
 """Prices and gas come from the node."""
 
+import functools
 import itertools
 import json
+import threading
 
 import pytest
 from evm import DOLLAR
@@ -11,6 +13,7 @@ from evm_chain import GWEI, decoded, unhex
 from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
 from http_double import Hangup
+from instances import PATIENCE
 from payer import ANN, BEN, TOKEN, call_data, raising
 
 RULE_FEE = 5 * 10**16  # the max_fee of the office's rules
@@ -124,6 +127,25 @@ def test_a_dry_run_shows_the_row_that_the_node_refuses_and_the_others_are_paid(o
     with payer.mining():
         office.trial.run("", f"{send} --yes", 1)
     assert payer.dollars(ANN) == 4 * DOLLAR
+
+
+def test_a_payment_reads_all_that_it_needs_in_two_trips_to_the_node(payer):
+    def together(count, *methods):
+        """The node responds only once it has so many of these calls."""
+        def answer(method, parameters):
+            barrier.wait(PATIENCE)
+            return payer.node.honest(method, parameters)
+
+        barrier = threading.Barrier(count, action=lambda: [*map(payer.node.faults.pop, methods)])
+        payer.node.faults |= {method: functools.partial(answer, method) for method in methods}
+
+    payer.start().mint()
+    payer.order("first", "1 USD")
+    payer.until("it is final", lambda: (payer.node.mine(), payer.payment("first")["final"])[1])
+    payer.time.idle()
+    together(2, "eth_getBlockByNumber", "eth_estimateGas")
+    together(5, "eth_maxPriorityFeePerGas", "eth_getTransactionCount", "eth_getBalance", "eth_call")
+    assert payer.order("second", "1 USD")["state"] == "sent" and not payer.node.faults
 
 
 @pytest.mark.parametrize("failure", [HTTPFailure(502), Hangup()], ids=["502", "reset"])

@@ -30,6 +30,9 @@ extension EVMFamily {
     private static let mostLookups = 256
     /// How long a survey is good while no block comes.
     private static let surveyLifetime = Duration.seconds(2)
+    /// The same while transactions only wait for a block. It's longer than Ethereum's slot, and finite because the
+    /// count can have come from a node that lags.
+    private static let longestWaitForBlock = Duration.seconds(15)
     /// A node whose chain stays shorter for this long does not merely lag. Test chains are rolled back like that.
     private static let longestLag = Duration.seconds(10)
 
@@ -37,9 +40,12 @@ extension EVMFamily {
         var request = EVMSurveyRequest(
             address: address, confirmations: settings.confirmations,
             hasFinalizedTag: stored.hasFinalizedTag || settings.hasFinalizedTag,
-            minedCount: stored.minedCount, isOnNewNode: !isOnKnownNode)
-        if let last = lastSurvey, !last.hasLooseEnds, !now.hasReached(last.time.adding(Self.surveyLifetime)) {
-            request.unchangedHead = last.head
+            minedCount: stored.minedCount, isOnNewNode: !isOnKnownNode, isOfDeposit: settings.isDeposit)
+        if let last = lastSurvey, isOnKnownNode {
+            let awaitsBlock = book.undecided.isEmpty && book.unmined.min() == last.count && shorterSince == nil
+            let lifetime = awaitsBlock ? Self.longestWaitForBlock : Self.surveyLifetime
+            if !last.hasLooseEnds, !now.hasReached(last.time.adding(lifetime)) { request.unchangedHead = last.head }
+            request.focus = focus(after: last, in: book, at: now)
         }
         // Slots that were missed before go last, so that they can't keep new ones from being looked up.
         let undecided = book.undecided.filter { nextLookups[$0].map { now.hasReached($0.due) } ?? true }
@@ -53,6 +59,18 @@ extension EVMFamily {
             one == other ? one : []
         }
         return request
+    }
+
+    private func focus(after last: SurveyMark, in book: Book<Self>, at now: Moment) -> EVMSurveyRequest.Focus {
+        guard book.undecided.isEmpty else { return .count }
+        if book.unmined.isEmpty {
+            return !book.mined.isEmpty && last.count == stored.minedCount ? .blocks : .count
+        }
+        guard settings.isDeposit, book.mined.isEmpty, book.unmined == [last.count], let reading = newestReading,
+            !now.hasReached(reading.time.adding(Self.longestWaitForBlock))
+        else { return .count }
+        let ids = book.occupants(of: last.count).compactMap(\.attempt.id)
+        return ids.count == 1 ? .receipt(of: ids[0], in: last.count) : .count
     }
 
     private func lookup(of slot: Slot, in book: Book<Self>) -> EVMSurveyRequest.Lookup {

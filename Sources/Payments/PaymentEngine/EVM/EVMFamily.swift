@@ -24,6 +24,8 @@ package struct EVMFamily: ChainFamily {
         var maxFee: FeeCap?
         /// Whether the chain is known to have `finalized`, even if its node names no such block, as after a crash.
         package var hasFinalizedTag = false
+        /// Whether the address is a deposit's, which only sweeps send from.
+        package var isDeposit = false
 
         package init(
             nodes: [String], confirmations: Int64? = nil, stuckAfter: Duration = .seconds(600), maxFee: FeeCap? = nil
@@ -62,6 +64,8 @@ package struct EVMFamily: ChainFamily {
     var unusedSince: [Slot: Moment] = [:]
     /// The one that was requested last.
     private(set) var newestReading: AccountReading?
+    /// The time of the reading that a quote has been asked to renew.
+    private var renewedReading: Moment?
     private var hasAskedForGenesis = false
     private var burst: (length: Int, last: Moment)?
 
@@ -101,11 +105,13 @@ package struct EVMFamily: ChainFamily {
             expectedCount: firstFreeNonce(from: max(stored.explainedCount, stored.minedCount), in: book),
             minedCount: stored.minedCount, finalCount: stored.finalCount)
         request.wantsGenesis = goal == nil || !isOnKnownNode || stored.genesis == nil && !hasAskedForGenesis
+        request.isOfIdleDeposit = settings.isDeposit && !book.hasWatchedSlots
         var mayShare = false
         switch goal {
         case .pay(let order, let earlier, _):
             request.price(order.transfer)
             request.fitting = order.continues ? .first : nil
+            request.followsSweep = order.summary.toWallet != nil && earlier == nil
             if order.id != nil {
                 request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
                 // Only the node knows whether its chain accepts so little gas.
@@ -139,13 +145,19 @@ package struct EVMFamily: ChainFamily {
             request.assets = [nil]
         case nil: break
         }
-        if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool,
-            let reading = newestReading, reading.serves(request),
-            !now.hasReached(reading.time.adding(readingLifetime))
-        {
-            request.sharedReading = reading
+        if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool {
+            request.sharedReading = reading(toShareWith: request, at: now)
         }
         return request
+    }
+
+    /// One quote renews a reading that has become old. Those that are fetched beside it still use the old one.
+    private mutating func reading(toShareWith request: EVMQuoteRequest, at now: Moment) -> AccountReading? {
+        guard let reading = newestReading, reading.serves(request) else { return nil }
+        let lifetime = renewedReading == reading.time ? readingLifetime * 2 : readingLifetime
+        guard now.hasReached(reading.time.adding(lifetime)) else { return reading }
+        renewedReading = reading.time
+        return nil
     }
 
     package mutating func record(quote: EVMQuote, in book: Book<Self>) -> [Finding] {
@@ -161,6 +173,10 @@ package struct EVMFamily: ChainFamily {
             pendingCount: reading.pendingCount, minedCount: reading.minedCount, finalCount: reading.finalCountBefore,
             in: book)
         newestReading = reading
+        if settings.isDeposit, !book.hasWatchedSlots, isOnKnownNode, let head = reading.head {
+            // A survey would find no more until another block comes.
+            lastSurvey = SurveyMark(time: reading.time, head: head, count: reading.minedCount, hasLooseEnds: false)
+        }
         // Without a transaction ID there is nothing to look up, so a used nonce is unexplained at once.
         return book.undecided.filter {
             $0 < reading.minedCount && book.occupants(of: $0).isEmpty && book.hasAttempt(.open, in: $0)

@@ -38,6 +38,22 @@ package protocol EVMNode: ViewedNode {
     /// Whether the node has the transaction, in its pool or in a block.
     func has(_ id: TransactionID) async throws(SignerError) -> Bool
     func send(_ signed: SignedBytes) async throws(SignerError)
+    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
+    func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any EVMNode) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any EVMNode) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second)
+}
+
+extension EVMNode {
+    /// One after the other, which keeps a simulation repeatable.
+    package func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any EVMNode) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any EVMNode) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second) {
+        let earlier = try await first(self)
+        return (earlier, try await second(self))
+    }
 }
 
 /// The block about which a node is asked.

@@ -3,8 +3,6 @@
 
 package import Chains
 package import Intent
-import NodeCache
-package import SignerAPI
 import TextFormats
 
 /// What to ask a node before a transaction is built.
@@ -40,6 +38,11 @@ package struct EVMQuoteRequest: Sendable {
     var assets: [EthereumAddress?] = []
     /// A recent reading, so that only the estimate is left to ask for.
     var sharedReading: AccountReading?
+    /// Whether it's for a deposit address without a transaction under way. Its balances and count then need not come
+    /// from one block.
+    var isOfIdleDeposit = false
+    /// Whether a sweep may have just read its estimate and balances.
+    var followsSweep = false
 
     mutating func price(_ transfer: EVMTransfer) {
         pricing = transfer.template
@@ -58,6 +61,8 @@ package struct AccountReading: Sendable {
     package var pendingCount: Int64 = 0
     /// In the same block as the balances.
     var minedCount: Int64 = 0
+    /// A block that the chain had reached by then; nil unless it was read.
+    var head: Int64?
     /// nil unless it was read.
     var genesis: [UInt8]?
     package var market = FeeMarket()
@@ -102,105 +107,5 @@ package struct EVMQuote: Sendable {
         // Only a transaction that was sent, or whose client has chosen its price, has one already.
         guard offered.price == .zero else { return request.estimate == .optional && offered.isBelow(reading.market) }
         return request.fitting != nil && (isDeposit || balance < usual.value + usual.highestFee.times(2))
-    }
-}
-
-extension EVMNode {
-    /// Makes the calls that the request needs.
-    package func quote(_ request: EVMQuoteRequest) async throws(SignerError) -> EVMQuote {
-        let reading = if let shared = request.sharedReading { shared } else { try await reading(request) }
-        guard let transaction = request.pricing, request.estimate != .none else { return EVMQuote(reading: reading) }
-        do {
-            var estimate = Gas.Estimate(try await estimateGas(of: transaction, from: request.address))
-            if transaction.tokenTransfer != nil {
-                estimate.toNewAccount = await gas(ofPayingNewAccountLike: transaction, from: request.address)
-            }
-            return EVMQuote(reading: reading, gasEstimate: estimate)
-        } catch {
-            guard request.estimate == .optional, error.isOfNode else { throw error }
-            return EVMQuote(reading: reading)
-        }
-    }
-
-    /// All payments of an asset share it for a minute; nil if the node can't tell.
-    package func gas(ofPayingNewAccountLike payment: EthereumTransaction, from sender: EthereumAddress) async -> Amount?
-    {
-        let token = payment.tokenTransfer
-        let fact = NodeView.Fact.gasForNewAccount(ofToken: token?.token.bytes ?? [])
-        // Zero stands for a failure, so that it isn't repeated for each payment.
-        let gas: Amount? = try? await shared.read(fact, youngerThan: .seconds(60)) {
-            guard let unused = try? EthereumAddress(unusedAddress()),
-                let trial = try? EVMTransfer(
-                    chainID: payment.chainID, paying: token?.amount ?? payment.value, of: token?.token, to: unused
-                ).template
-            else { return .zero }
-            return (try? await estimateGas(of: trial, from: sender)) ?? .zero
-        }
-        return gas == .zero ? nil : gas
-    }
-
-    /// - Parameter type: of the transaction that needs the prices.
-    package func market(at header: BlockHeader?, forType type: UInt8) async throws(SignerError) -> FeeMarket {
-        var market = FeeMarket(baseFee: header?.baseFee)
-        if type >= 2, let baseFee = market.baseFee {
-            market.tip = try await suggestedTip(over: baseFee)
-        } else {
-            market.gasPrice = try await gasPrice()
-        }
-        if type == 3 { market.blobFee = try await blobBaseFee() }
-        return market
-    }
-
-    private func reading(_ request: EVMQuoteRequest) async throws(SignerError) -> AccountReading {
-        var reading = AccountReading(time: request.time, finalCountBefore: request.finalCount)
-        let (start, ages) = (shared.now, shared.beginQuote(of: request.address.bytes))
-        defer { shared.endQuote(of: request.address.bytes) }
-        let pricing = request.needsPrices ? request.pricing : nil
-        let latest = pricing == nil && request.assets.isEmpty ? nil : try await header(of: .latest)
-        if let pricing {
-            // Prices belong to a block, so the addresses of a sweep share them.
-            let fact = NodeView.Fact.prices(of: [pricing.type] + (latest?.hash ?? []))
-            reading.market = try await shared.read(fact, youngerThan: ages.chain / 5) { () throws(SignerError) in
-                try await market(at: latest, forType: pricing.type)
-            }
-            reading.hasPrices = true
-        }
-        // With balances and count from one block, a payment is counted either as mined or as in flight.
-        var block = BlockTag.latest
-        if let latest, !request.assets.isEmpty { block = .number(latest.number) }
-        do {
-            try await readAccount(into: &reading, request, at: block)
-        } catch {
-            // Behind a balancer, one node can be asked about a block that only another one has so far.
-            guard error.isOfNode, NodeReply.lacksBlock(message: error.nodeMessage ?? "") else { throw error }
-            throw SignerError(.nodeUnavailable, "The node doesn't have the newest block yet.", hint: "try again")
-        }
-        reading.pendingCount = max(try await pendingCount(request), reading.minedCount)
-        if request.wantsGenesis || reading.pendingCount < request.minedCount {
-            reading.genesis = try await header(of: .number(0))?.hash
-        }
-        reading.duration = .milliseconds(shared.now.milliseconds - start.milliseconds)
-        return reading
-    }
-
-    private func readAccount(
-        into reading: inout AccountReading, _ request: EVMQuoteRequest, at block: BlockTag
-    ) async throws(SignerError) {
-        reading.minedCount = try await count(of: request.address, at: block)
-        for asset in request.assets {
-            if let token = asset {
-                reading.balances[token] = try await balance(of: request.address, in: token, at: block)
-            } else {
-                reading.balances[nil] = try await balance(of: request.address, at: block)
-            }
-        }
-    }
-
-    /// A count that would stop payments is read three times, because one node behind a balancer can be wrong.
-    private func pendingCount(_ request: EVMQuoteRequest) async throws(SignerError) -> Int64 {
-        var counts = [try await count(of: request.address, at: .pending)]
-        guard counts[0] > request.expectedCount || counts[0] < request.finalCount else { return counts[0] }
-        for _ in 1...2 { counts.append(try await count(of: request.address, at: .pending)) }
-        return counts.sorted()[1]
     }
 }

@@ -91,7 +91,11 @@ extension Engine {
 
     mutating func check() throws(SignerError) {
         try requireCompleteJournal()
-        try compareWithChain()
+        // A deposit address needs no explained nonces, and a node can't lack transactions that it has never sent.
+        let isNewDeposit = settings.isDepositAddress && Family.slots == .byUse && head == 0 && !book.hasWatchedSlots
+        guard isNewDeposit else { return try compareWithChain() }
+        try family.requireMatchingChain(forID: false)
+        finish(.success(.recorded))
     }
 
     mutating func compareWithChain() throws(SignerError) {

@@ -89,6 +89,13 @@ private struct SolanaFunds: Sendable {
     let tokens: UInt64
 }
 
+/// The response to one call for the transactions of several addresses.
+private struct SolanaStatuses: Sendable {
+    let slot: Int64
+    let asked: Set<TransactionID>
+    let found: [SolanaInclusion]
+}
+
 /// Asks a node about the payments of one address.
 package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     typealias Lookup = ExpiringLookup<SolanaChain>
@@ -226,12 +233,28 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
         var unseen: [(Lookup, Int64)] = []
         for start in stride(from: 0, to: lookups.count, by: Self.mostStatuses) {
             let page = lookups[start...].prefix(Self.mostStatuses)
-            let (slot, statuses) = try await calls.statuses(of: page.compactMap(\.id))
+            let (slot, statuses) = try await sharedStatuses(of: page.compactMap(\.id))
             survey.head = slot
             for (lookup, status) in zip(page, statuses) {
                 if let status { survey.sightings[lookup.slot] = status.sighting } else { unseen.append((lookup, slot)) }
             }
         }
         return unseen
+    }
+
+    /// In a crowd, one call asks for the transactions of all addresses.
+    private func sharedStatuses(
+        of ids: [TransactionID]
+    ) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
+        let view = calls.shared
+        guard view.beginSurvey(of: chain.address, lookingFor: ids) else { return try await calls.statuses(of: ids) }
+        let hasOwn = { (known: SolanaStatuses) -> Bool in known.asked.isSuperset(of: ids) }
+        let statuses = try await view.read(.statuses, youngerThan: .sameSurvey, where: hasOwn) {
+            () throws(SignerError) -> SolanaStatuses in
+            let all = ids + Set(view.soughtIDs).subtracting(ids).prefix(Self.mostStatuses - ids.count)
+            let (slot, found) = try await calls.statuses(of: all)
+            return SolanaStatuses(slot: slot, asked: Set(all), found: found.compactMap { $0 })
+        }
+        return (statuses.slot, ids.map { id in statuses.found.first { $0.id == id } })
     }
 }

@@ -135,11 +135,15 @@ package struct TronNode<Calls: TronCalls>: ExpiringNode {
         let head = try await calls.shared.read(.head, youngerThan: .sameSurvey) { () throws(SignerError) in
             try await calls.newestBlock(solid: false)
         }
+        let isInCrowd = calls.shared.beginSurvey(of: chain.address.bytes)
         survey.head = head.number
         calls.shared.checkAnchor { (anchor: TronAnchor) in head.time > anchor.head.time + TronChain.lifetime / 2 }
         guard head.number != request.unchangedHead else { return }
         if request.needsFinality || request.lookups.contains(where: { mayBeDecided($0, below: head) }) {
-            survey.finality = try await finality(withTime: true)
+            let age = isInCrowd ? Duration.sameSurvey : .zero
+            survey.finality = try await calls.shared.read(.finality, youngerThan: age) {
+                () throws(SignerError) -> Finality in try await self.finality(withTime: true)
+            }
         }
         let finality = survey.finality ?? Finality(mark: 0, block: 0, time: nil)
         let listed = try await readWholeBlocks(for: request, head: head.number, finality, into: &survey)

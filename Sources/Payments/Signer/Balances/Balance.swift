@@ -131,9 +131,16 @@ extension Node {
 
     fileprivate func evmBalance(of asset: Currency, heldBy bytes: [UInt8]) async throws(SignerError) -> Amount? {
         guard let holder = try? EthereumAddress(bytes) else { return nil }
-        guard let contract = asset.contract else { return try await balance(of: holder, at: .latest) }
-        guard let token = try? EthereumAddress(contract.bytes) else { return nil }
-        return try await balance(of: holder, in: token, at: .latest)
+        let amount: Amount?
+        if let contract = asset.contract {
+            guard let token = try? EthereumAddress(contract.bytes) else { return nil }
+            amount = try await balance(of: holder, in: token, at: .latest)
+        } else {
+            amount = try await balance(of: holder, at: .latest)
+        }
+        // For the quote of a sweep's move, which can follow at once.
+        if let amount { shared.record(amount, as: .balance(of: bytes, token: asset.contract?.bytes ?? [])) }
+        return amount
     }
 
     fileprivate func solanaBalance(of asset: Currency, heldBy holder: [UInt8]) async throws(SignerError) -> Amount? {

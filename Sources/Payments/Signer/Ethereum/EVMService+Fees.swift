@@ -82,15 +82,7 @@ extension EVMService {
         for transfer: EVMTransfer, from sender: EthereumAddress
     ) async throws -> (market: FeeMarket, estimate: Gas.Estimate?) {
         try await nodes.withFailover { node throws(SignerError) in
-            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
-            do throws(SignerError) {
-                let own = try await node.estimateGas(of: transfer.template, from: sender)
-                let toNewAccount = await node.gas(ofPayingNewAccountLike: transfer.template, from: sender)
-                return (market, Gas.Estimate(own, toNewAccount: toNewAccount))
-            } catch {
-                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
-                return (market, nil)
-            }
+            try await node.terms(for: transfer.template, from: sender)
         }
     }
 
@@ -107,7 +99,7 @@ extension EVMService {
         }
         let usual = transfer.transaction(nonce: 0, estimate: estimate, market: market)
         let rollupFee = try await nodes.withFailover { node throws(SignerError) in
-            try await node.rollupFee(of: usual, from: sender)
+            try await node.rollupFee(of: usual, from: sender, isOfDeposit: payer.isDeposit)
         }
         let least = usual.with(market.leastPrices(forType: usual.type))
         return FeeReserve(usual: usual.highestFee + rollupFee.highest, least: least.highestFee + rollupFee.current) {

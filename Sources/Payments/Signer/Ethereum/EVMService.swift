@@ -38,6 +38,7 @@ final class EVMService: ChainService {
         var settings = EVMFamily.Settings(
             nodes: nodes.origins, confirmations: options.confirmations, stuckAfter: options.stuckAfter, maxFee: maxFee)
         settings.hasFinalizedTag = KnownChain.find(.ethereum, on: chain.evmID.map(ChainID.number)) != nil
+        settings.isDeposit = payer.isDeposit
         return EVMFamily(
             address: try EthereumAddress(payer.address.bytes), chainID: chain.evmID ?? .zero, settings: settings,
             stored: stored)
@@ -60,7 +61,8 @@ final class EVMService: ChainService {
                 var quote = try await self.quote(request, at: node)
                 quote.isDeposit = payer.isDeposit
                 if quote.needsRollupFee(for: request), let sample = quote.sample(for: request) {
-                    quote.rollupFee = try await node.rollupFee(of: sample, from: request.address).current
+                    let fee = try await node.rollupFee(of: sample, from: request.address, isOfDeposit: payer.isDeposit)
+                    quote.rollupFee = fee.current
                 }
                 return quote
             }

@@ -30,22 +30,32 @@ struct RollupFee: Sendable {
 extension Node {
     /// Zero on a chain without the oracle.
     func rollupFee(
-        of transaction: EthereumTransaction, from sender: EthereumAddress
+        of transaction: EthereumTransaction, from sender: EthereumAddress, isOfDeposit: Bool
     ) async throws(SignerError) -> RollupFee {
-        func ask(_ data: [UInt8]) async throws(SignerError) -> Amount? {
-            try await number(calling: RollupFee.oracle, data: data, from: sender.bytes, at: .latest)
-        }
         let hasOracle = try await shared.read(.existence(RollupFee.oracle), youngerThan: .settled) {
             () throws(SignerError) -> Bool in
             guard let oracle = try? EthereumAddress(RollupFee.oracle) else { return false }
             return try await hasCode(oracle, at: .latest)
         }
         guard hasOracle else { return RollupFee(current: .zero) }
+        // The moves of a sweep differ only in their amounts, which changes the fee far less than its room to rise.
+        let age = isOfDeposit && shared.hasManyQuotes ? Duration.seconds(2) : .zero
+        return try await shared.read(.rollupFee(forDataSize: transaction.data.count), youngerThan: age) {
+            () throws(SignerError) -> RollupFee in try await askOracle(about: transaction, from: sender)
+        }
+    }
+
+    private func askOracle(
+        about transaction: EthereumTransaction, from sender: EthereumAddress
+    ) async throws(SignerError) -> RollupFee {
         let bytes = transaction.encoded()
         let head = Amount(32).word + Amount(UInt64(bytes.count)).word
         let padding = [UInt8](repeating: 0, count: (32 - bytes.count % 32) % 32)
-        let dataFee = try await ask(RollupFee.dataSelector + head + bytes + padding) ?? .zero
-        let operatorFee = try await ask(RollupFee.operatorSelector + transaction.gas.word)
-        return RollupFee(current: min(dataFee + (operatorFee ?? .zero), RollupFee.limit))
+        let ofData: [UInt8] = RollupFee.dataSelector + head + bytes + padding
+        let ofOperator: [UInt8] = RollupFee.operatorSelector + transaction.gas.word
+        let fees = try await [ofData, ofOperator].concurrentMap { data throws(SignerError) -> Amount in
+            try await self.number(calling: RollupFee.oracle, data: data, from: sender.bytes, at: .latest) ?? .zero
+        }
+        return RollupFee(current: min(fees.reduce(Amount.zero, +), RollupFee.limit))
     }
 }

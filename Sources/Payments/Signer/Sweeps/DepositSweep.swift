@@ -35,6 +35,7 @@ struct DepositSweep: Sendable {
     }
 
     private static let longestNote = 256
+    private static let surveyLifetime = Duration.seconds(60)
     private static let balanceWaits = Duration.milliseconds(500)...Duration.seconds(60)
 
     private let route: SweepRoute
@@ -47,6 +48,9 @@ struct DepositSweep: Sendable {
     private var topUpID: SweepID?
     private var hasWaited = false
     private var isKnownToHaveGas = false
+    private var isChecked = false
+    /// When the survey read the deposit, until the first pricing.
+    private var surveyTime: Instant?
     private var balanceWait: BalanceWait?
     private(set) var result: SweepResult
     private(set) var phase = Phase.queued
@@ -77,6 +81,7 @@ struct DepositSweep: Sendable {
                 if case .stop(let outcome) = plan.stepWithoutBalances { return end(with: outcome) }
                 guard plan.move == nil else { return hasWaited = true }
                 try await readDeposit()
+                surveyTime = route.clock.instant
                 if !plan.isWorthSweeping(deposit) { end(with: .nothingToSweep) }
             }
         } catch {
@@ -287,20 +292,26 @@ struct DepositSweep: Sendable {
 
     /// nil if there is nothing left to price.
     private mutating func readWallet() async throws -> Reading? {
-        try await readDeposit()
+        // On an EVM chain, the estimate fails if the tokens have left since the survey.
+        let isRecent = surveyTime.take().map { route.clock.instant < $0 + Self.surveyLifetime } ?? false
+        let reliesOnSurvey = isRecent && !plan.isCoin && !plan.hasBegun && route.names.chain.evmID != nil
+        if !reliesOnSurvey { try await readDeposit() }
         if let move = plan.move, deposit < move.amount {
             try await readJournalAfterSurvey()
             guard plan.stepWithoutBalances == nil else { return nil }
         }
         guard plan.isWorthSweeping(deposit) else { return nil }
         // No coins go to a deposit from which this signer may not send.
-        try await route.chain.check(payer)
+        if !isChecked { try await route.chain.check(payer) }
+        isChecked = true
         let coins = plan.isCoin ? deposit : try await readCoins()
         // A node refuses to estimate a payment of all coins, because that leaves none for the fee.
         let transfer = try await route.transfer(of: plan.isCoin ? Amount(1) : rank.size, from: payer)
         let reserve: FeeReserve
         do {
             reserve = try await transfer.reserve()
+        } catch let error where reliesOnSurvey && (error as? any NodeDelay)?.nodePause == nil {
+            return try await readWallet()
         } catch let error where plan.move != nil && (error as? any NodeDelay)?.nodePause == nil {
             do {
                 try await readJournalAfterSurvey()

@@ -33,10 +33,12 @@ final class EVMSigner: ScriptedSigner<SimulatedEVM> {
     /// The parameters are the signer's options. Most tests send equal transfers, so it allows those by default.
     init(
         bumps: Bool = false, maxFee: String? = nil, confirmations: Int64? = nil,
-        stuckAfter: Duration = EngineSettings().stuckAfter, allowsEqualTransfers: Bool = true
+        stuckAfter: Duration = EngineSettings().stuckAfter, allowsEqualTransfers: Bool = true, isDeposit: Bool = false
     ) async throws {
-        options = EVMFamily.Settings(
+        var options = EVMFamily.Settings(
             nodes: ["node"], confirmations: confirmations, stuckAfter: stuckAfter, maxFee: maxFee.flatMap(FeeCap.init))
+        options.isDeposit = isDeposit
+        self.options = options
         try super.init(settings: EngineSettings(caller: "payouts", bumps: bumps, stuckAfter: stuckAfter))
         settings.allowsEqualTransfers = allowsEqualTransfers
         chain.tip.suggested = gwei
