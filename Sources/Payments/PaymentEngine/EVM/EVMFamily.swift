@@ -41,6 +41,7 @@ package struct EVMFamily: ChainFamily {
     private static let shortestBurst = 8
     /// The longer a list is, the less often it reads the account.
     private static let paymentsPerSecondOfLifetime = 100
+    private static let mostOtherTokens = 4
 
     let address: EthereumAddress
     let chainID: Amount
@@ -147,6 +148,7 @@ package struct EVMFamily: ChainFamily {
         }
         if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool {
             request.sharedReading = reading(toShareWith: request, at: now)
+            if request.sharedReading == nil, !request.assets.isEmpty { request.assets += tokens(beside: request) }
         }
         return request
     }
@@ -158,6 +160,14 @@ package struct EVMFamily: ChainFamily {
         guard now.hasReached(reading.time.adding(lifetime)) else { return reading }
         renewedReading = reading.time
         return nil
+    }
+
+    /// Those of the last reading that a request doesn't need. With them, a list that has several tokens shares its
+    /// readings too.
+    private func tokens(beside request: EVMQuoteRequest) -> [EthereumAddress?] {
+        guard let newestReading else { return [] }
+        let others = newestReading.balances.keys.compactMap { $0 }.filter { !request.assets.contains($0) }
+        return others.sorted { $0.bytes.lexicographicallyPrecedes($1.bytes) }.prefix(Self.mostOtherTokens).map { $0 }
     }
 
     package mutating func record(quote: EVMQuote, in book: Book<Self>) -> [Finding] {
