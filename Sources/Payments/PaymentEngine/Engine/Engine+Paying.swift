@@ -33,7 +33,7 @@ extension Engine {
             order.variant.hasID
             ? earlier == nil
             : book.paymentsWithoutID(effect: order.terms.effect).allSatisfy { $0.firstTransaction != nil }
-        guard isPlain, order.variant.signerChoosesSlot, !mustQueue(order.variant) else { return }
+        guard isPlain, order.variant.signerChoosesSlot, !mustQueue(order) else { return }
         // A job that leaves the queue to be screened would miss its quote.
         guard !settings.screens else { return }
         guard order.variant.slots.quoteLasts(forJobs: jobs.count) else { return }
@@ -50,15 +50,19 @@ extension Engine {
             return
         }
         // Those that are being screened will need room too.
-        let isBelowLimit = book.unmined.count + jobsInScreening.count < settings.mostUnmined
-        let hasRoom = hasRoom && (isBelowLimit || !book.yieldedSlots.isEmpty)
-        while canScreenMore, let key = schedule.next(hasRoom: hasRoom, at: now) {
-            guard let payment = book[key], payment.continues(as: settings.caller), maySign(payment),
-                let transfer = payment.transfer
-            else { continue }
-            let order = ClassifiedOrder(retrying: payment, transfer)
+        let left = room(beside: jobsInScreening.count)
+        while canScreenMore, let key = schedule.next(for: left, at: now) {
+            guard let order = ownRetry(of: key) else { continue }
             return enqueue(.pay(order, .init(awaitsApprovals: true)), from: nil, hint: schedule.takeHint(for: key))
         }
+    }
+
+    /// nil unless the engine continues the payment by itself.
+    func ownRetry(of key: PaymentKey) -> ClassifiedOrder<Family>? {
+        guard let payment = book[key], payment.continues(as: settings.caller), maySign(payment),
+            let transfer = payment.transfer
+        else { return nil }
+        return ClassifiedOrder(retrying: payment, transfer)
     }
 
     // MARK: The job
@@ -91,6 +95,7 @@ extension Engine {
             job.proceedToQuote(with: clearance)
             guard let quote = try quote(for: .pay(order.terms, earlier: earlier, age: retry.age)) else { return }
             job.proceedToBuild(from: quote, with: clearance)
+            fetchQuotesAhead(of: order, following: retry.following)
         case .build(let quote, let clearance): try build(order, retry, from: quote, clearance)
         case .judgeRecipient(let question, let draft, let route):
             job.awaitJudgement(of: draft, route)
@@ -122,7 +127,16 @@ extension Engine {
         let earlier = activePayment
         try requireMatchingChain(for: order)
         let goal = Goal.pay(order.terms, earlier: earlier, age: retry.age)
-        guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
+        let built: Draft<Family>?
+        do throws(SignerError) {
+            built = try family.build(goal, from: quote, in: book, at: now)
+        } catch {
+            // The wallet may have been funded since, for example.
+            guard job.earlyQuoteNumber != nil else { throw error }
+            job.discardQuote()
+            return job.proceedToQuote(with: clearance)
+        }
+        guard var draft = built else { return giveUp(earlier) }
         job.importCountOfDraft = importCount
         if order.variant.hasID, recoverSignCalls(in: draft.slot) {
             return try build(order, retry, from: quote, clearance)
@@ -183,7 +197,9 @@ extension Engine {
 
     private mutating func queue(_ order: ClassifiedOrder<Family>) {
         guard order.variant.signerContinues else { return endUnsigned(order, after: .queued) }
-        schedule.enqueue(record(.queued, for: order, continues: true).key)
+        let payment = record(.queued, for: order, continues: true)
+        if let id = payment.id { lookahead.forgetQuote(for: id) }
+        schedule.enqueue(payment.key, inList: payment.summary.list)
         finish(.success(.recorded))
     }
 

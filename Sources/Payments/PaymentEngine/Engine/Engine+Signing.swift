@@ -54,10 +54,16 @@ extension Engine {
             return finish(
                 job.isContinuedBySigner || job.order == nil ? .success(.recorded) : .failure(.stillCancelling))
         }
-        job.awaitBroadcast(of: signed, signing)
         watch.noteActivity(at: now)
         broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
         perform(.broadcast(Broadcast(signed: signed, transaction: signing.draft.transaction, mode: .first)))
+        lookahead.recordProgress(at: now)
+        guard job.overlapsBroadcasts else { return job.awaitBroadcast(of: signed, signing) }
+        // With an ID, no reply of the node fails a payment, so the next job needn't wait for that.
+        firstBroadcasts.begin(signed.id, in: signing.draft.slot, isOrdered: Family.slots == .byUse)
+        guard job.isFollowed, let call = job.call else { return finish(.success(.transaction(signed.id))) }
+        jobs.removeFirst()
+        reply(.success(.transaction(signed.id)), to: call)
     }
 
     /// - Returns: whether the payment has sent these bytes before.
@@ -98,14 +104,29 @@ extension Engine {
 
     // MARK: The node's reply
 
+    mutating func broadcastEnded(_ nodeReply: BroadcastReply, ofEndedJob item: FirstBroadcasts.Item) {
+        let delivery = recordFirstReply(nodeReply, in: item.slot, isNewPayment: true)
+        firstBroadcasts.record(delivery, of: item)
+        describeDelay(in: item.slot)
+        for held in firstBroadcasts.takeDueReplies() { reply(held.result, to: held.call) }
+        let overtakers = firstBroadcasts.takeOvertakers()
+        if standing.obstacle == nil { rebroadcast(overtakers, onlyIfDropped: false) }
+    }
+
+    private mutating func recordFirstReply(_ reply: BroadcastReply, in slot: Slot, isNewPayment: Bool) -> Delivery {
+        let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
+        broadcaster.record(delivery, in: slot, at: now, settings)
+        if case .slotUsed = delivery { watch.hurry() }
+        return delivery
+    }
+
+    /// For the active job's own broadcast.
     mutating func broadcastEnded(_ reply: BroadcastReply) throws(SignerError) {
         guard case .broadcasting(let signing, let signed) = job.stage else { return }
         let slot = signing.draft.slot
         let order = job.order
         let isNewPayment = signing.phaseBefore != nil && order?.variant.namedSlot == nil
-        let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
-        broadcaster.record(delivery, in: slot, at: now, settings)
-        if case .slotUsed = delivery { watch.hurry() }
+        let delivery = recordFirstReply(reply, in: slot, isNewPayment: isNewPayment)
         if let order, !order.variant.hasID {
             return try endOrderWithoutID(after: delivery, signing, signed.id, isNewPayment: isNewPayment)
         }
@@ -150,6 +171,10 @@ extension Engine {
     /// Ends the active job.
     mutating func fail(with error: SignerError) {
         if error.reason == Reason.frozen.rawValue { noteFreeze(true) }
+        switch error.setback {
+        case .needsApprovals, .inboxFull, .declined, .rejected: lookahead.recordProgress(at: now)
+        case .unscreened, .outage, .delay, .obstacle: lookahead.recordSetback()
+        }
         switch (job.task, job.stage) {
         case (_, .signing(let signing)) where signing.phaseBefore == nil,
             (_, .readingLog(let signing, _)) where signing.phaseBefore == nil:

@@ -10,6 +10,8 @@ package import TextFormats
 package struct EngineSettings: Sendable {
     /// For so long after its signature, a paid transfer makes the signer refuse an equal one without an ID.
     package static let periodOfEqualTransfers = Duration.seconds(24 * 3600)
+    /// The most quotes that are fetched ahead, and the most first broadcasts that are under way.
+    package static let mostOverlapping = 8
 
     /// The name under which the signer calls the enclave.
     var caller = ""
@@ -34,6 +36,9 @@ package struct EngineSettings: Sendable {
     /// Whether each recipient is judged before its first signature.
     package var judgesRecipients = false
 
+    /// Lists leave the rest to single payments.
+    var mostUnminedForLists: Int { mostUnmined - mostUnmined / 8 }
+
     package init(
         caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
         bumpAfter: Duration = .seconds(60), stuckAfter: Duration = .seconds(600), mostUnmined: Int = 128,
@@ -54,6 +59,7 @@ package struct EngineSettings: Sendable {
 ///
 /// Everything that leads to a signature is a ``Job``, and jobs run one at a time in their order. Beside them, surveys
 /// follow the chain, and the ``Broadcaster`` sends again what is not mined. `AtMostOnce.swift` has the safety argument.
+/// A job's calls to a node can overlap other jobs: see ``Lookahead`` and ``FirstBroadcasts``.
 package struct Engine<Family: ChainFamily>: Sendable {
     let settings: EngineSettings
     package var family: Family
@@ -65,6 +71,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
     /// Those that wait for the screening program, by their numbers.
     var jobsInScreening: [Int: Job<Family>] = [:]
     var schedule = Schedule()
+    var lookahead = Lookahead<Family>()
+    var firstBroadcasts = FirstBroadcasts()
     var broadcaster = Broadcaster()
     var watch: Watch
     var withdrawals = InboxWatch()
@@ -165,7 +173,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
         case .delivered(let call):
             if let key = deliveries.removeValue(forKey: call) { book.update(key) { $0.repeatMark = nil } }
         case .quoted(let number, let quote):
-            guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
+            guard let place = jobs.firstIndex(where: { $0.number == number || $0.earlyQuoteNumber == number }) else {
+                return lookahead.receive(quote, number: number, at: now)
+            }
             jobs[place].receive(quote, at: now)
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
         case .recipientJudged(let result):
@@ -180,7 +190,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
         case .signed(let result, let news, let position):
             if let position { standing.advance(to: position) }
             continueJob { engine throws(SignerError) in try engine.signingEnded(result, news) }
-        case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
+        case .broadcastEnded(let id, let reply):
+            if let item = firstBroadcasts.remove(id) { return broadcastEnded(reply, ofEndedJob: item) }
+            continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
         case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
@@ -235,17 +247,24 @@ package struct Engine<Family: ChainFamily>: Sendable {
     // MARK: Jobs
 
     mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?, hint: InboxHint? = nil) {
-        lastJob += 1
+        let number = newJobNumber()
         standing.retry()
-        jobs.append(Job(number: lastJob, task: task, call: call, hint: hint))
+        jobs.append(Job(number: number, task: task, call: call, hint: hint))
+    }
+
+    mutating func newJobNumber() -> Int {
+        lastJob += 1
+        return lastJob
     }
 
     private mutating func runJobs() {
+        if broadcaster.isIdle { firstBroadcasts.isResending = false }
         while true {
             if !jobs.isEmpty || needsTicks, let demand = standing.beginReading() { perform(.readLog(demand)) }
             guard !standing.isReading else { return }
             if isStarted, standing.obstacle == nil, !jobs.contains(where: { $0.isEnginesOwn }) { enqueueOwnJob() }
             guard let job = jobs.first, case .ready(let progress) = job.stage else { return }
+            guard job.overlapsBroadcasts ? firstBroadcasts.hasRoom : firstBroadcasts.isIdle else { return }
             continueJob { engine throws(SignerError) in
                 switch job.task {
                 case .pay(let order, let retry): try engine.pay(order, retry, progress)
@@ -286,12 +305,14 @@ package struct Engine<Family: ChainFamily>: Sendable {
     /// - Parameter delivering: a payment without an id whose repeat mark ends once the client has this reply.
     mutating func finish(_ result: Result<Reply, SignerError>, delivering key: PaymentKey? = nil) {
         if mustLogBeforeReply {
-            lastJob += 1
-            jobs[0] = Job(number: lastJob, task: .logStops(then: result), call: jobs[0].call, hint: nil)
+            let number = newJobNumber()
+            jobs[0] = Job(number: number, task: .logStops(then: result), call: jobs[0].call, hint: nil)
             return
         }
         let job = jobs.removeFirst()
         guard let call = job.call else { return }
+        // It may be the last reply to a command, whose signer then stops.
+        guard firstBroadcasts.count == 0 else { return firstBroadcasts.hold(result, for: call) }
         let awaitsDelivery = key != nil && !job.hasClientLeft
         if awaitsDelivery { deliveries[call] = key }
         perform(.reply(call, result, awaitsDelivery: awaitsDelivery))
@@ -302,8 +323,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
     /// - Returns: nil if the job must wait for it.
     mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
         job.discardOldQuote(at: now)
+        requestQuote(for: goal, at: 0)
         guard case .received(let result, _) = job.quote else {
-            requestQuote(for: goal, at: 0)
             job.awaitQuote()
             return nil
         }
@@ -315,12 +336,19 @@ package struct Engine<Family: ChainFamily>: Sendable {
     mutating func requestQuote(for goal: Goal<Family>?, at place: Int) {
         guard case .missing = jobs[place].quote else { return }
         jobs[place].markQuoteAsRequested()
-        let (number, request) = (jobs[place].number, family.quoteRequest(for: goal, in: book, at: now))
+        let number = jobs[place].number
         guard case .pay(let order, let earlier, _) = goal, jobs[place].isContinuedBySigner else {
+            let request = family.quoteRequest(for: goal, in: book, at: now)
             return perform(.quote(job: number, request, order: nil, wasAccepted: false))
         }
-        let wasAccepted =
-            jobs[place].isEnginesOwn && earlier?.attempts.isEmpty == true && earlier?.isKnownToApprovers == false
+        let wasAccepted = jobs[place].isEnginesOwn && earlier?.isOnlyAccepted == true
+        let subject = Lookahead<Family>.Subject(order, wasAccepted: wasAccepted)
+        if let id = order.id, let early = lookahead.take(for: id, subject, at: now),
+            earlier?.permittedSlots ?? .any == .any
+        {
+            return jobs[place].adopt(early)
+        }
+        let request = family.quoteRequest(for: goal, in: book, at: now)
         perform(.quote(job: number, request, order: order, wasAccepted: wasAccepted))
     }
 

@@ -15,6 +15,7 @@ package enum Event<Family: ChainFamily>: Sendable {
     case clientLeft(CallID)
     /// The client has its response, for a reply with `awaitsDelivery`.
     case delivered(CallID)
+    /// A quote that is fetched before its job exists has a number of its own.
     case quoted(job: Int, Result<Family.Quote, SignerError>)
     case screened(job: Int, ScreeningVerdict)
     /// The doubt about the recipient; nil if there is none.
@@ -25,7 +26,8 @@ package enum Event<Family: ChainFamily>: Sendable {
     case stopsLogged(Result<String?, SignerError>)
     /// The rejections and the position are those that the gateway has reported with the signature.
     case signed(Result<SignedBytes, SignerError>, rejections: Rejections = Rejections(), position: String? = nil)
-    case broadcastEnded(BroadcastReply)
+    /// Several can be under way, so it names its transaction.
+    case broadcastEnded(TransactionID, BroadcastReply)
     case rebroadcastEnded(BroadcastReply)
     case surveyed(Family.Survey)
     /// nil if the gateway could not tell.
@@ -75,10 +77,13 @@ package enum EngineRequest<Family: ChainFamily>: Sendable {
         var age = Duration.zero
         /// Whether the call has already been told that approvals are missing.
         var awaitsApprovals = false
+        /// The rows that the client sends next. If there are any, its reply doesn't wait for the broadcast.
+        var following: [Order<Family>] = []
 
-        package init(age: Duration = .zero, awaitsApprovals: Bool = false) {
+        package init(age: Duration = .zero, awaitsApprovals: Bool = false, following: [Order<Family>] = []) {
             self.age = age
             self.awaitsApprovals = awaitsApprovals
+            self.following = following
         }
     }
 }

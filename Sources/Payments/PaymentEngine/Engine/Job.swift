@@ -115,6 +115,8 @@ struct Job<Family: ChainFamily>: Sendable {
     private(set) var stage = Stage.ready(.new)
     /// It can be fetched while earlier jobs run.
     private(set) var quote = PendingQuote.missing
+    /// Set if that quote was requested before the job needed it.
+    private(set) var earlyQuoteNumber: Int?
     /// The earlier or new payment of an order.
     var key: PaymentKey?
     var hasClientLeft = false
@@ -151,6 +153,16 @@ struct Job<Family: ChainFamily>: Sendable {
 
     /// Whether it has an order, and the signer continues that.
     var isContinuedBySigner: Bool { order?.variant.signerContinues == true }
+
+    /// Whether it may run beside earlier broadcasts, and ends before its own. Any other job can replace or withdraw a
+    /// transaction, or has a client that relies on the order of its nonces.
+    var overlapsBroadcasts: Bool {
+        guard case .pay(let order, _) = task else { return false }
+        return order.variant.hasID && order.variant.signerChoosesSlot
+    }
+
+    /// Whether its client has more rows to send.
+    var isFollowed: Bool { if case .pay(_, let retry) = task { !retry.following.isEmpty } else { false } }
 
     var hasAskedNode: Bool { if case .missing = quote { false } else { true } }
 
@@ -242,6 +254,12 @@ extension Job {
     /// Also for a job whose turn hasn't come, so its stage stays.
     mutating func markQuoteAsRequested() { quote = .requested }
 
+    /// In place of a request of its own.
+    mutating func adopt(_ early: Lookahead<Family>.EarlyQuote) {
+        earlyQuoteNumber = early.number
+        if let received = early.received { quote = .received(.success(received.quote), at: received.time) }
+    }
+
     /// Once the quote has arrived, the job repeats its step.
     mutating func awaitQuote() {
         if case .ready(let progress) = stage { stage = .quoting(then: progress) }
@@ -253,7 +271,12 @@ extension Job {
     }
 
     mutating func discardOldQuote(at now: Moment) {
-        if hasOldQuote(at: now) { quote = .missing }
+        if hasOldQuote(at: now) { discardQuote() }
+    }
+
+    mutating func discardQuote() {
+        quote = .missing
+        earlyQuoteNumber = nil
     }
 
     mutating func proceedToBuild(from quote: Family.Quote, with clearance: Clearance?) {
@@ -287,7 +310,7 @@ extension Job {
 
     /// For a job whose payment may be paid already, or whose slot may be taken.
     mutating func startOver() {
-        quote = .missing
+        discardQuote()
         isRecipientJudged = false
         stage = .ready(.new)
     }

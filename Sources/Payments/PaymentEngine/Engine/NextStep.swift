@@ -195,7 +195,7 @@ extension Engine {
         }
         // A repeat that had to wait for its turn, only to be refused again, would write a second pair of events.
         guard order.variant.signerContinues, case .rejected = payment.state, let last = payment.attempts.last,
-            let transaction = last.transaction, !hasFreeSlot(payment, for: order) || mustQueue(order.variant)
+            let transaction = last.transaction, !hasFreeSlot(payment, for: order) || mustQueue(order)
         else { return nil }
         let request = payment.accepting(order.terms).order(for: transaction, in: last.slot, maxFee: nil)
         return .repeatDryRun(request, .lastRequest(payment.key))
@@ -228,7 +228,7 @@ extension Engine {
         if let earlier, !hasFreeSlot(earlier, for: order) {
             return .fail(.mustWait(for: earlier, "belongs to another payment that is not final yet"))
         }
-        if earlier?.permittedSlots ?? .any == .any, mustQueue(order.variant) { return .queue }
+        if earlier?.permittedSlots ?? .any == .any, mustQueue(order) { return .queue }
         return needsVerdict(order) ? .screen : nil
     }
 
@@ -240,18 +240,28 @@ extension Engine {
         }
     }
 
-    /// A stopped payment's slot holds up all later ones, so there's always room to take it.
-    var hasRoom: Bool {
-        book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined)
-            || !book.yieldedSlots.isEmpty
+    /// - Parameter reserved: how many payments have a claim to it already.
+    func room(beside reserved: Int = 0) -> Room {
+        // A stopped payment's slot holds up all later ones, so there's always room to take it.
+        guard book.yieldedSlots.isEmpty else { return .forAll }
+        let count = book.unmined.count + reserved
+        guard count < settings.mostUnmined, !broadcaster.isPoolFull(among: book.unmined) else { return .full }
+        // Single payments that have a queue of their own would otherwise leave lists no turn.
+        let isForAll = count < settings.mostUnminedForLists || schedule.hasBacklog(ofList: nil)
+        return isForAll ? .forAll : .forSinglePayments
     }
 
-    func mustQueue(_ variant: OrderVariant) -> Bool {
+    /// Whether any payment may be signed.
+    var hasRoom: Bool { room() == .forAll }
+
+    func mustQueue(_ order: ClassifiedOrder<Family>) -> Bool {
+        let (variant, list) = (order.variant, order.terms.summary.list)
         // A client that numbers its transactions also decides how many are unmined.
         guard variant.signerChoosesSlot else { return false }
         guard variant.signerContinues else { return book.unmined.count >= settings.mostUnmined && !hasRoom }
-        let wouldOvertakeBacklog = variant.isFromClient && isStarted && schedule.hasBacklog
-        return !hasRoom || wouldOvertakeBacklog
+        let wouldOvertakeBacklog = variant.isFromClient && isStarted && schedule.hasBacklog(ofList: list)
+        let lacksRoom = list == nil ? room() == .full : !hasRoom
+        return lacksRoom || wouldOvertakeBacklog
     }
 }
 

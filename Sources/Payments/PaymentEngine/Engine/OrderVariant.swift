@@ -136,7 +136,7 @@ enum SlotEnding: Sendable {
     }
 
     /// Whether a quote that is fetched now is still good when the last of so many jobs has its turn.
-    func quoteLasts(forJobs count: Int) -> Bool { quoteLifetime == nil || count <= 8 }
+    func quoteLasts(forJobs count: Int) -> Bool { quoteLifetime == nil || count <= EngineSettings.mostOverlapping }
 
     func lifetime(ofAttemptAt now: Moment) -> AttemptLifetime {
         switch self {

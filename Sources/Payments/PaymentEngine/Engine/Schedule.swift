@@ -24,6 +24,7 @@ struct Schedule: Sendable {
         let lane: Lane?
         let request: String?
         let isBoundToSlot: Bool
+        let list: String?
     }
 
     /// All else that is known about a waiting payment.
@@ -50,8 +51,7 @@ struct Schedule: Sendable {
     private static let scanInterval = Duration.milliseconds(250)
 
     private var inbox = InboxWatch()
-    /// The payments that only wait for their turn, the oldest first.
-    private var backlog: [PaymentKey] = []
+    private var backlog = Backlog()
     /// Those with a hint that need no room. They go before the backlog.
     private var urgent: [PaymentKey] = []
     /// Those whose request is gone. They go after the backlog, and new payments don't queue behind them.
@@ -67,6 +67,9 @@ struct Schedule: Sendable {
 
     var hasBacklog: Bool { !backlog.isEmpty }
 
+    /// - Parameter list: nil for the single payments.
+    func hasBacklog(ofList list: String?) -> Bool { backlog.hasPayments(ofList: list) }
+
     // MARK: Waiting
 
     /// For a payment that has no retry, because the engine has just started or the chain has changed its state.
@@ -75,13 +78,13 @@ struct Schedule: Sendable {
         var lane: Lane? = payment.isBoundToSlot ? .other : nil
         if payment.refusal?.reason == Reason.approvalRequired.rawValue { lane = .roomInInbox }
         if request != nil { lane = .approvals }
-        retries[payment.key] = Retry(due: now, lane: lane, request: request, isBoundToSlot: payment.isBoundToSlot)
+        retries[payment.key] = Retry(
+            due: now, lane: lane, request: request, isBoundToSlot: payment.isBoundToSlot, list: payment.summary.list)
     }
 
-    mutating func enqueue(_ key: PaymentKey) {
+    mutating func enqueue(_ key: PaymentKey, inList list: String?) {
         retries[key] = nil
-        let before = backlog.lastIndex { $0 <= key }
-        if before.map({ backlog[$0] }) != key { backlog.insert(key, at: before.map { $0 + 1 } ?? 0) }
+        backlog.insert(key, inList: list)
     }
 
     /// - Parameter isCostly: whether the try has asked a node.
@@ -108,7 +111,7 @@ struct Schedule: Sendable {
         let backoff = Self.backoff(since: history.costlySince, at: now)
         retries[payment.key] = Retry(
             due: now.adding(max(pause, backoff)), lane: lane, request: payment.refusal?.request,
-            isBoundToSlot: payment.isBoundToSlot)
+            isBoundToSlot: payment.isBoundToSlot, list: payment.summary.list)
         if setback == .outage { outageEnd = now.adding(max(min(pause, Self.longestCommonPause), backoff / 4)) }
     }
 
@@ -175,7 +178,7 @@ struct Schedule: Sendable {
             retries[key] = nil
             histories[key]?.hint = hint
             switch hint {
-            case .approved where !retry.isBoundToSlot: enqueue(key)
+            case .approved where !retry.isBoundToSlot: enqueue(key, inList: retry.list)
             case .gone where !retry.isBoundToSlot: reopenings.append(key)
             case .approved, .gone, .rejected: urgent.append(key)
             }
@@ -187,20 +190,24 @@ struct Schedule: Sendable {
 
     // MARK: Turns
 
-    /// - Parameter hasRoom: whether another payment may be signed.
-    mutating func next(hasRoom: Bool, at now: Moment) -> PaymentKey? {
+    mutating func next(for room: Room, at now: Moment) -> PaymentKey? {
         guard now.hasReached(outageEnd) else { return nil }
         if !urgent.isEmpty { return urgent.removeFirst() }
-        if !retries.isEmpty, now.hasReached(nextScan), let key = scan(hasRoom: hasRoom, at: now) { return key }
-        guard hasRoom else { return nil }
-        if hasBacklog { return backlog.removeFirst() }
-        return reopenings.isEmpty ? nil : reopenings.removeFirst()
+        if !retries.isEmpty, now.hasReached(nextScan), let key = scan(hasRoom: room != .full, at: now) { return key }
+        if let key = backlog.next(for: room) { return key }
+        return room != .forAll || reopenings.isEmpty ? nil : reopenings.removeFirst()
+    }
+
+    /// Those that will probably go next.
+    func upcoming(_ count: Int) -> [PaymentKey] {
+        let keys = backlog.upcoming(count)
+        return keys + reopenings.prefix(count - keys.count)
     }
 
     /// - Returns: the payment that has been due the longest, among the lanes whose turn it is.
     private mutating func scan(hasRoom: Bool, at now: Moment) -> PaymentKey? {
         let due = retries.filter { now.hasReached($0.value.due) }
-        for key in due.filter({ $0.value.lane == nil }).keys.sorted() { enqueue(key) }
+        for key in due.filter({ $0.value.lane == nil }).keys.sorted() { enqueue(key, inList: due[key]?.list) }
         let isIdle = hasRoom && !hasBacklog
         let first = due.lazy.filter { [self] in hasTurn($0.value, isIdle: isIdle, at: now) }.min {
             ($0.value.due.milliseconds, $0.key) < ($1.value.due.milliseconds, $1.key)

@@ -22,7 +22,11 @@ protocol PayingChain: Sendable {
         _ transfers: [NamedTransfer], from payer: Payer
     ) async throws -> [Result<any ResolvedTransfer, SignerError>]
     /// Where it's safe, this also succeeds while the nodes are down.
-    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> any ResolvedTransfer
+    ///
+    /// - Parameter later: those to resolve with it. Each has a result, or nil, unless the nodes are down.
+    func accept(
+        _ transfer: NamedTransfer, from payer: Payer, before later: [NamedTransfer]
+    ) async throws -> (transfer: any ResolvedTransfer, later: [(any ResolvedTransfer)?])
     func head() async throws -> Int64
     /// Always asks a node, which gives way to the next one if it shows no new block.
     func probeHead() async throws -> Int64
@@ -103,12 +107,15 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         try await service.resolve(transfers, from: payer).map { $0.map { resolved($0, from: payer) } }
     }
 
-    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> any ResolvedTransfer {
+    func accept(
+        _ transfer: NamedTransfer, from payer: Payer, before later: [NamedTransfer]
+    ) async throws -> (transfer: any ResolvedTransfer, later: [(any ResolvedTransfer)?]) {
         do {
-            return try await resolve([transfer], from: payer)[0].get()
+            let results = try await resolve([transfer] + later, from: payer)
+            return (try results[0].get(), results.dropFirst().map { try? $0.get() })
         } catch let error as SignerError where error.isOf(.nodeUnavailable) {
             guard let assumed = try await service.assumedTransfer(for: transfer, from: payer) else { throw error }
-            return resolved(assumed, from: payer)
+            return (resolved(assumed, from: payer), [])
         }
     }
 

@@ -187,7 +187,7 @@ extension ChainService {
                 return .signed(.failure(SignerError(error)))
             }
         case .readLog(let demand): return .logRead(await context.report(demand, for: payer, on: chain))
-        case .broadcast(let broadcast): return .broadcastEnded(await send(broadcast, from: payer))
+        case .broadcast(let broadcast): return .broadcastEnded(broadcast.signed.id, await send(broadcast, from: payer))
         case .rebroadcast(let broadcast): return .rebroadcastEnded(await send(broadcast, from: payer))
         case .survey(let request):
             do throws(SignerError) {

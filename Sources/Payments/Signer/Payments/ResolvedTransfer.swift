@@ -20,9 +20,10 @@ protocol ResolvedTransfer: AnyObject, Sendable {
     func content(_ sample: FeeSample) -> WrittenJSON
     /// If it returns, the payment is signed, has ended, or continues by itself.
     ///
+    /// - Parameter following: the rows that its client sends next.
     /// - Returns: nil if only the journal has the payment.
     func pay(
-        _ id: PaymentID, _ note: String?, _ summary: PaymentSummary, _ review: ReviewTerms
+        _ id: PaymentID, _ note: String?, _ summary: PaymentSummary, _ review: ReviewTerms, following: [ResolvedRow]
     ) async throws -> PaymentReport?
 }
 
@@ -51,11 +52,17 @@ final class ChainTransfer<Service: ChainService>: ResolvedTransfer {
     func content(_ sample: FeeSample) -> WrittenJSON { chain.service.content(of: transfer, like: sample, from: payer) }
 
     func pay(
-        _ id: PaymentID, _ note: String?, _ summary: PaymentSummary, _ review: ReviewTerms
+        _ id: PaymentID, _ note: String?, _ summary: PaymentSummary, _ review: ReviewTerms, following: [ResolvedRow]
     ) async throws -> PaymentReport? {
         let order = Order<Service.Family>(
             id: id.text, note: note, transfer: transfer, effect: effect, summary: summary, continues: true,
             review: review)
-        return try await chain.request(order, withID: id, from: payer, .init(), for: nil).report
+        let next = following.compactMap { row -> Order<Service.Family>? in
+            guard let resolved = row.transfer as? ChainTransfer<Service> else { return nil }
+            return Order(
+                id: row.id.text, note: nil, transfer: resolved.transfer, effect: resolved.effect, summary: row.summary,
+                continues: true)
+        }
+        return try await chain.request(order, withID: id, from: payer, .init(following: next), for: nil).report
     }
 }

@@ -50,6 +50,7 @@ struct PaymentCalls: PaymentService {
 
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
         try await payments.journal.write { try $0.announce(list, caller: payments.caller) }
+        terms.upcoming.announce(list)
         return StoredAnnouncement { $0.count = Int64(list.payments.count) }
     }
 

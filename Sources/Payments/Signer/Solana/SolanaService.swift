@@ -93,9 +93,10 @@ struct SolanaService: ExpiringService {
     ) async throws -> [Result<SolanaTransfer, SignerError>] {
         let mints = Set(transfers.compactMap(\.asset.contract?.bytes))
         var wanted = mints.union(transfers.map(\.recipient.bytes))
-        if transfers.count == 1, let mint = mints.first {
-            // Its quote follows, and then needs no call to learn whether the token account exists.
-            let owner = transfers[0].recipient.bytes
+        // Their quotes follow, and then need no call to learn whether the token accounts exist.
+        for named in transfers where transfers.count <= UpcomingRows.pageSize {
+            guard let mint = named.asset.contract?.bytes else { continue }
+            let owner = named.recipient.bytes
             wanted.formUnion(
                 [SolanaProgram.token, .token2022].compactMap { $0.associatedAccount(of: owner, mint: mint) })
         }
@@ -115,17 +116,19 @@ struct SolanaService: ExpiringService {
 
     func existing(among wanted: Set<[UInt8]>) async throws -> Accounts {
         let keys = Array(wanted)
-        var accounts: Accounts = [:]
-        for start in stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts) {
+        let starts = Array(stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts))
+        let pages = try await starts.concurrentMap { start -> Accounts in
             let page = Array(keys[start...].prefix(Node.mostSolanaAccounts))
+            var accounts: Accounts = [:]
             try await nodes.withFailover { node throws(SignerError) in
                 for (key, account) in zip(page, try await node.accounts(page).accounts) {
                     accounts[key] = account
                     node.shared.record(account != nil, as: .existence(key))
                 }
             }
+            return accounts
         }
-        return accounts
+        return pages.reduce(into: [:]) { all, page in all.merge(page) { first, _ in first } }
     }
 
     /// nil for SOL, and for a mint that doesn't exist.

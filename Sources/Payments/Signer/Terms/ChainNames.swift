@@ -22,7 +22,7 @@ struct Currency: Hashable, Sendable {
 }
 
 /// A payment of a coin or a token, read from `to` and `amount`.
-struct NamedTransfer: Sendable {
+struct NamedTransfer: Equatable, Sendable {
     let chain: ChainName
     let recipient: Address
     /// The recipient's name in the rules.

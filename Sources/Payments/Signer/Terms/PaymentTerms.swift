@@ -81,6 +81,7 @@ struct WrittenPayment: Sendable {
 struct PaymentTerms: Sendable {
     let payments: Payments
     let rules: VerifiedRules
+    let upcoming = UpcomingRows()
 
     /// All chains share one.
     var doubts: RecipientDoubts { payments.chains[0].context.doubts }
@@ -119,8 +120,9 @@ struct PaymentTerms: Sendable {
         summary.list = written.list
         summary.sourceRow = row
         do {
-            let resolved = try await payments.chains[place].accept(named, from: payer)
-            let report = try await resolved.pay(written.id, written.note, summary, written.review)
+            let (resolved, following) = try await upcoming.accept(
+                named, of: written, from: payer, on: payments.chains[place], names)
+            let report = try await resolved.pay(written.id, written.note, summary, written.review, following: following)
             // It can wait a long time before its engine asks about the recipient.
             if toWallet == nil { doubts.recent.add(named.recipient.description) }
             return report

@@ -32,6 +32,11 @@ class ScriptedSigner<World: SimulatedWorld> {
     /// What it finds about each recipient, if its settings make it ask.
     var doubt = Result<String?, SignerError>.success(nil)
     private(set) var questions: [RecipientQuestion] = []
+    /// How often it has asked for a quote, by the payment's ID.
+    private(set) var quoteCounts: [String: Int] = [:]
+    /// While it's set, first broadcasts stay on their way to the node.
+    var holdsBroadcasts = false
+    private(set) var heldBroadcasts: [Broadcast<Family>] = []
     private let records: Records
     private var account: Int64 = 0
     private var writer = AccountWriter(account: 0)
@@ -130,10 +135,15 @@ class ScriptedSigner<World: SimulatedWorld> {
         case .reply(let call, let result, let awaitsDelivery):
             replies[call] = result
             return awaitsDelivery ? .delivered(call) : nil
-        case .quote(let job, let request, _, _): return .quoted(job: job, await quote(request))
+        case .quote(let job, let request, let order, _):
+            if let id = order?.id { quoteCounts[id, default: 0] += 1 }
+            return .quoted(job: job, await quote(request))
         case .dryRun(let order): return .dryRunEnded(gateway.dryRun(order, at: now))
         case .sign(let order): return gateway.sign(order, at: now)
-        case .broadcast(let first): return .broadcastEnded(await broadcast(first))
+        case .broadcast(let first) where holdsBroadcasts:
+            heldBroadcasts.append(first)
+            return nil
+        case .broadcast(let first): return .broadcastEnded(first.signed.id, await broadcast(first))
         case .rebroadcast(let again): return .rebroadcastEnded(await broadcast(again))
         case .survey(let request): return .surveyed(await survey(request))
         case .readLog: return .logRead(LogReport())
@@ -146,6 +156,17 @@ class ScriptedSigner<World: SimulatedWorld> {
             return .recipientJudged(doubt)
         case .notify, .screen: return nil
         }
+    }
+
+    /// Lets the held ones reach the node, and works until the engine is idle.
+    func releaseBroadcasts(inReverse: Bool = false, holdingLaterOnes: Bool = false) async throws {
+        let held = exchange(&heldBroadcasts, with: [])
+        holdsBroadcasts = holdingLaterOnes
+        for first in inReverse ? Array(held.reversed()) : held {
+            let reply = await broadcast(first)
+            messages.append(.event(.broadcastEnded(first.signed.id, reply)))
+        }
+        try await run()
     }
 
     // MARK: A slow survey
@@ -199,10 +220,10 @@ class ScriptedSigner<World: SimulatedWorld> {
     // MARK: The client
 
     /// Doesn't wait for the reply. The call is old enough not to wait for a lower nonce to arrive.
-    func begin(_ order: Order<Family>) throws -> CallID {
+    func begin(_ order: Order<Family>, following: [Order<Family>] = []) throws -> CallID {
         let earlier: JournalEntry<Family>? = try order.id.flatMap { try records.entry(withID: PaymentID($0)) }
         let known = try earlier?.payment ?? lastPaid(equalTo: order)
-        return try begin(request: .pay(order, earlier: known, .init(age: .seconds(1))))
+        return try begin(request: .pay(order, earlier: known, .init(age: .seconds(1), following: following)))
     }
 
     private func lastPaid(equalTo order: Order<Family>) throws -> Payment<Family>? {
@@ -217,6 +238,8 @@ class ScriptedSigner<World: SimulatedWorld> {
         try deliver(.request(lastCall, request))
         return lastCall
     }
+
+    func hasReply(to call: CallID) -> Bool { replies[call] != nil }
 
     func reply(to call: CallID) async throws -> Result<Reply, SignerError> {
         try await run()

@@ -209,7 +209,7 @@ final class Simulation<World: SimulatedWorld> {
             }
         case .dryRun(let order): return .dryRunEnded(gateway.dryRun(order, at: now))
         case .broadcast(let broadcast):
-            return .broadcastEnded(await World.send(broadcast, to: node))
+            return .broadcastEnded(broadcast.signed.id, await World.send(broadcast, to: node))
         case .rebroadcast(let broadcast):
             return .rebroadcastEnded(await World.send(broadcast, to: node))
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
