@@ -92,7 +92,7 @@ struct Payout {
                 tell(payment, of: item)
                 continue
             }
-            guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
+            guard try await waitForRoom() else { return }
             guard !isListRejected else { continue }
             do {
                 let start = ContinuousClock.now
@@ -138,8 +138,24 @@ struct Payout {
         if plan.isList, let time, time > plan.listRejected ?? 0 { isListRejected = true }
     }
 
+    /// A row that has to queue costs the signer another commit. So a full queue runs empty first, as long as it moves.
+    ///
+    /// - Returns: false if the time is over.
+    private mutating func waitForRoom() async throws -> Bool {
+        guard queued.count >= Self.mostQueued else { return true }
+        guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return false }
+        var before = Self.mostQueued
+        while !queued.isEmpty, queued.count < before {
+            before = queued.count
+            try await Task.sleep(for: .milliseconds(250))
+            try await read(Array(queued))
+        }
+        return true
+    }
+
     /// - Returns: false if the time is over.
     private mutating func wait(while isWaiting: (Payout) -> Bool) async throws -> Bool {
+        defer { output.record(.working) }
         var pause = Duration.milliseconds(100)
         while isWaiting(self) {
             let timeLeft = client.patience.timeLeft
@@ -149,6 +165,8 @@ struct Payout {
                 return false
             }
             let (start, before) = (ContinuousClock.now, queued.count)
+            let isMoving = open.contains { queued.contains($0) || progress[$0].payment?.state == .sent }
+            output.record(isMoving ? .waiting("for transactions to be mined") : .waitingForPeople(nil))
             try await Task.sleep(for: min(pause, timeLeft))
             pause = min(pause * 2, Self.longestPause)
             try await refresh()
