@@ -251,7 +251,7 @@ let payments: [Target] = [
         "Payments/SignerClient",
         [
             "ChainNaming", "Contract", "GatewayAccess", "HTTPClient", "NodeAccess", "NodeCache", "PaymentLists",
-            "ServerCredentials", "Session", "SignerAPI", "TextFormats", .nioHTTP1, .nioSSL,
+            "ServerCredentials", "Session", "SignerAPI", "TextFormats", "Timing", .nioHTTP1, .nioSSL,
         ], optimized: .keepingActorHops),
     .module(
         "Payments/PaymentEngine",

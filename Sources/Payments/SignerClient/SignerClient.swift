@@ -8,6 +8,7 @@ package import PaymentLists
 package import Session
 package import SignerAPI
 package import TextFormats
+import Timing
 
 /// What holds for all rows that a command sends.
 package struct ListTerms: Equatable, Sendable {
@@ -71,30 +72,48 @@ package struct SignerClient: Sendable {
         return try CheckedRows(await patience.retrying { try await signer.check(list) }, count: rows.count)
     }
 
-    /// Asks the node about each row, a few at a time so that no call takes long.
+    /// Asks the node about each row, in pages that grow while the signer responds quickly.
     ///
+    /// - Parameter progress: gets how many rows are checked.
     /// - Returns: the reasons of those that it would refuse, by their IDs.
     package func refusals(
-        of rows: [PaymentList.Row], from sender: String?, under terms: ListTerms
+        of rows: [PaymentList.Row], from sender: String?, under terms: ListTerms, progress: (Int) -> Void
     ) async throws -> [String: String] {
         var refusals: [String: String] = [:]
-        for start in stride(from: 0, to: rows.count, by: Self.rowsAskedAtOnce) {
-            let page = rows[start...].prefix(Self.rowsAskedAtOnce)
-            let list = ListToCheck {
-                $0.from = sender
-                $0.payments = page.map { .success($0.terms(under: terms)) }
-                $0.asksNode = true
+        var (rest, size) = (rows[...], Self.pageSizes.lowerBound)
+        while !rest.isEmpty {
+            progress(rows.count - rest.count)
+            let start = patience.clock.instant
+            var page = rest.prefix(size)
+            let checked = try await patience.retrying { () async throws -> CheckedList in
+                let list = ListToCheck {
+                    $0.from = sender
+                    $0.payments = page.map { .success($0.terms(under: terms)) }
+                    $0.asksNode = true
+                }
+                do {
+                    return try await signer.check(list)
+                } catch {
+                    // A long page may never fit into what a provider allows between two pauses.
+                    page = page.prefix(Self.pageSizes.lowerBound)
+                    throw error
+                }
             }
-            let checked = try await patience.retrying { try await signer.check(list) }
             for (row, each) in zip(page, checked.payments) where each.forecast == SignerError.Cause.nodeRefused.rawValue
             {
                 refusals[row.id] = each.explanation
             }
+            rest = rest.dropFirst(page.count)
+            let pace = Self.timeForPage / max(patience.clock.instant - start, .milliseconds(1))
+            size = min(max(Int(pace * Double(page.count)), Self.pageSizes.lowerBound), Self.pageSizes.upperBound)
         }
+        progress(rows.count)
         return refusals
     }
 
-    private static var rowsAskedAtOnce: Int { 50 }
+    /// Each page reads the fees and the balances again, so small ones waste calls.
+    private static var pageSizes: ClosedRange<Int> { 50...400 }
+    private static var timeForPage: Duration { .seconds(20) }
 
     /// Asks for a payment. A repeat gets what became of the first.
     package func pay(

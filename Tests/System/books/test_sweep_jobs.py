@@ -95,3 +95,18 @@ def test_a_signer_finds_the_deposit_of_a_move_in_a_journal_of_version_35(on_evm)
         # Only the deposit's engine can find that this is another chain than the sample's.
         answer = signer.ask(f"payments/{move['id']}/cancel", {})[1]
         assert move["own"] and answer["reason"] == "cannot_cancel" and "outcome_unknown" in answer["error"]
+
+
+def test_a_job_counts_finished_wallets_before_their_results_and_says_when_it_waits_only_for_people(on_evm, stack):
+    ledger = on_evm.ledger
+    fund(on_evm, dollars=1)
+    ledger.deposit(on_evm.deposit_address(1), dollars=250)
+    with ledger.node.lock, ledger.node.chain.edited() as state:
+        # The rollup's oracle reports a fee of 0.15 ETH, so the top-up needs approval.
+        state.set_code(bytes.fromhex("42" + "00" * 18 + "0f"), bytes.fromhex(f"67{15 * 10**16:016x}60005260206000f3"))
+    ledger.mine()
+    signer = stack.enter_context(service(on_evm))
+    name = signer.ask("sweeps", {"symbol": "USD", "deposits": ["1", "2"], "to": "hot", "gas_from": "hot"})[1]["id"]
+    wait_until("the job waits for people", lambda: signer.ask(f"sweeps/{name}")[1].get("awaits_approval"))
+    job = signer.ask(f"sweeps/{name}")[1]
+    assert (job["finished"], job["sweeps"], job["done"]) == (1, [], False)

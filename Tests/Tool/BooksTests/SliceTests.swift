@@ -40,12 +40,4 @@ struct SliceTests {
         let continues = [size.refuse(1, addresses: 1000), size.refuse(1, addresses: 1000)]
         #expect(continues == [true, false] && size.addresses == 200)
     }
-
-    @Test("Only a long step reports progress, with the time left at its latest speed")
-    func progress() {
-        var progress = ReadingProgress()
-        let steps: [(Int, Int64)] = [(500, 0), (501, 1000), (520, 10_000)]
-        let lines = steps.map { progress.line("receipts", $0.0, of: 1000, at: $0.1) }
-        #expect(lines == [nil, nil, "Reading receipts, 52% done, about 4 min left."])
-    }
 }

@@ -148,27 +148,6 @@ struct ChainHistory: Sendable {
     }
 }
 
-extension Collection where Element: Sendable, Index == Int {
-    /// Like `map`, with a few calls at a time.
-    func concurrentMap<Value: Sendable>(
-        _ transform: @escaping @Sendable (Element) async throws -> Value
-    ) async throws -> [Value] {
-        var values: [Value] = []
-        values.reserveCapacity(count)
-        for start in stride(from: startIndex, to: endIndex, by: 8) {
-            try await withThrowingTaskGroup(of: (Int, Value).self) { group in
-                for (place, element) in self[start...].prefix(8).enumerated() {
-                    group.addTask { (place, try await transform(element)) }
-                }
-                var some: [(place: Int, value: Value)] = []
-                for try await pair in group { some.append(pair) }
-                values += some.sorted { $0.place < $1.place }.map(\.value)
-            }
-        }
-        return values
-    }
-}
-
 extension JSONNode {
     /// A number in any form that nodes use. It is small enough for sums, and for seconds as milliseconds.
     func whole() throws -> Int64 { Int64(try amount(bits: 52).low) }

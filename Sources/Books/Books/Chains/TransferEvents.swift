@@ -59,6 +59,7 @@ struct TransferEvents: Sendable {
         guard !scope.tokens.isEmpty else { return }
         let groups = try groups()
         var size = PageSize()
+        defer { scope.slices.endProgress() }
         for (place, group) in groups.enumerated() {
             let words = try group.addresses.map { JSONValue.data(Amount(bytes: try scope.bytes(of: $0)).word) }
             let members = Set(group.addresses)

@@ -42,6 +42,7 @@ struct TronBalances {
     /// A balance that fails is only that holding's gap.
     mutating func read(_ holdings: [Holding]) async {
         var done = 0
+        defer { scope.slices.endProgress() }
         do {
             var before = try await solidBlock()
             while done < holdings.count {
@@ -70,7 +71,7 @@ struct TronBalances {
     private static func answers(
         for holdings: [Holding], from node: TronQueries, in scope: ChainScope
     ) async throws -> [Result<Answer, ChainReader.Failure>] {
-        try await holdings.concurrentMap { holding -> Result<Answer, ChainReader.Failure> in
+        try await holdings.concurrentMap(width: SavedSlices.width) { holding -> Result<Answer, ChainReader.Failure> in
             do {
                 let address = try scope.bytes(of: holding.address)
                 guard holding.asset != Flow.coin else {

@@ -20,7 +20,9 @@ extension EVMHistory: CoinTransferReader {
         to addresses: Set<String>, in blocks: ClosedRange<Int64>, of scope: ChainScope
     ) async throws -> [Execution] {
         let recipients = Dictionary(uniqueKeysWithValues: try addresses.map { (try scope.bytes(of: $0), $0) })
-        let found = try await Array(blocks).concurrentMap { try await coinTransfers(to: recipients, inBlock: $0) }
+        let found = try await scope.slices.map("blocks", Array(blocks)) {
+            try await coinTransfers(to: recipients, inBlock: $0)
+        }
         return Array(found.joined())
     }
 

@@ -3,6 +3,7 @@
 
 import Contract
 import Glibc
+import NodeAccess
 import Session
 import Synchronization
 import TextFormats
@@ -16,19 +17,26 @@ final class SavedSlices: Sendable {
         var responses: [String: JSONNode] = [:]
         var file: CInt?
         var isWriting = true
-        var progress = ReadingProgress()
     }
+
+    /// How many calls run at a time. A response can have whole blocks, and all share a budget of memory.
+    static let width = 8
 
     private static let mostBytes = 1 << 30
     private static let lineFeed = UInt8(ascii: "\n")
 
     private let path: String?
+    private let report: SliceStore.Progress
     private let say: @Sendable (String) -> Void
     private let state = Mutex(State())
 
     /// - Parameter path: nil to keep them in memory.
-    init(path: String? = nil, say: @escaping @Sendable (String) -> Void = { _ in }) {
+    init(
+        path: String? = nil, say: @escaping @Sendable (String) -> Void = { _ in },
+        progress: @escaping SliceStore.Progress = { _, _, _ in }
+    ) {
         self.path = path
+        report = progress
         self.say = say
         // The path is copied for the call.
         guard let path, case let file = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), file >= 0 else { return }
@@ -98,41 +106,49 @@ final class SavedSlices: Sendable {
         }
     }
 
-    /// Now and then, tells the user how far a step is.
-    func progress(_ step: String, _ done: Int, of total: Int) {
-        let now = Moment.now.milliseconds
-        if let line = state.withLock({ $0.progress.line(step, done, of: total, at: now) }) { say(line) }
-    }
+    /// Tells how far a step is.
+    func progress(_ step: String, _ done: Int, of total: Int) { report(step, done, total) }
+
+    /// Tells that no step is under way.
+    func endProgress() { report("", 0, 0) }
 
     /// Like `concurrentMap`, with progress.
     func map<Element: Sendable, Value: Sendable>(
         _ step: String, _ elements: [Element], _ transform: @escaping @Sendable (Element) async throws -> Value
     ) async throws -> [Value] {
-        var values: [Value] = []
-        while values.count < elements.count {
-            progress(step, values.count, of: elements.count)
-            values += try await elements[values.count...].prefix(64).concurrentMap(transform)
-        }
-        return values
+        progress(step, 0, of: elements.count)
+        defer { endProgress() }
+        return try await elements.concurrentMap(
+            width: Self.width, progress: { progress(step, $0, of: elements.count) }, transform)
     }
 }
 
 /// The saved slices of all chains.
 package final class SliceStore: Sendable {
+    /// Gets what is being read, and how much of it is done. A total of zero ends the step.
+    package typealias Progress = @Sendable (_ step: String, _ done: Int, _ total: Int) -> Void
+
     private let prefix: String?
     private let say: @Sendable (String) -> Void
+    private let progress: Progress
     private let opened = Mutex<[String: SavedSlices]>([:])
 
     /// - Parameter prefix: how the paths of the files begin; nil to keep the slices in memory.
-    package init(prefix: String? = nil, say: @escaping @Sendable (String) -> Void = { _ in }) {
+    package init(
+        prefix: String? = nil, say: @escaping @Sendable (String) -> Void = { _ in },
+        progress: @escaping Progress = { _, _, _ in }
+    ) {
         self.prefix = prefix
         self.say = say
+        self.progress = progress
     }
 
     func slices(ofChain word: String) -> SavedSlices {
         opened.withLock { opened in
             if let slices = opened[word] { return slices }
-            let slices = SavedSlices(path: prefix.map { "\($0).\(word).progress" }) { [say] in say("\(word): \($0)") }
+            let slices = SavedSlices(
+                path: prefix.map { "\($0).\(word).progress" }, say: { [say] in say("\(word): \($0)") },
+                progress: { [progress] step, done, total in progress("\(step) on \(word)", done, total) })
             opened[word] = slices
             return slices
         }

@@ -11,6 +11,7 @@ import PaymentLists
 package import Rules
 import Session
 import SignerAPI
+import Synchronization
 import Timing
 
 extension Payer {
@@ -21,26 +22,27 @@ extension Payer {
 
 extension PaymentTerms {
     /// Those of the signer's own addresses.
-    func balances(where isWanted: (Currency) -> Bool = { _ in true }) async throws -> [Balance] {
+    func balances(where isWanted: @escaping @Sendable (Currency) -> Bool = { _ in true }) async throws -> [Balance] {
         let rules = try await self.rules.recentOrLast()
-        var balances: [Balance] = []
-        for (chain, payer) in payments.accounts {
-            let nodes = chain.context.nodes
+        let found = try await payments.accounts.concurrentMap { account -> [Balance] in
+            let (nodes, payer) = (account.chain.context.nodes, account.payer)
             let name = try await nodes.name()
             let inFlight = try await payments.journal.read { try $0.amountsInFlight(from: payer.address, on: name) }
-            let wallet = payer.walletName(in: rules)
-            balances += await nodes.balances(
-                of: payer.address, named: wallet, self.rules.names(on: name, in: rules), inFlight: inFlight,
-                patience: .never(on: payments.clock), where: isWanted)
+            return await nodes.balances(
+                of: payer.address, named: payer.walletName(in: rules), self.rules.names(on: name, in: rules),
+                inFlight: inFlight, patience: .never(on: payments.clock), where: isWanted)
         }
-        return balances
+        return Array(found.joined())
     }
 }
 
 extension ChainReader {
-    /// How many wallets are read at a time, and how many with one reading of the journal.
-    private static let width = 8
+    /// How many wallets are read with one reading of the journal.
     private static let pageSize = 200
+    /// After so many deposit wallets in a row without any balance, the node counts as down.
+    private static let mostFailures = 8
+    /// How many addresses a search asks about before it looks whether it can stop.
+    private static let searchedAtOnce = 16
 
     /// Those of every wallet that the rules name and of the deposit wallets, each at its first address.
     ///
@@ -56,22 +58,28 @@ extension ChainReader {
         let names = ChainNames(rules.names, on: chain)
         let named = rules.namedWallets.filter { $0.hasKeys(for: network) }
         let wallets = named + deposits.filter { deposit in !named.contains { $0.isSame(as: deposit) } }
+        // Otherwise, each of the first wallets would ask the node for its chain. A failure shows in the balances.
+        _ = try? await nodes.chain()
+        let failures = Mutex<[SignerError]>([])
         var balances: [Balance] = []
-        var inFlight: [Address: AmountsInFlight]?
-        for start in stride(from: 0, to: wallets.count, by: Self.width) {
-            if start.isMultiple(of: Self.pageSize) {
-                inFlight = try journal?.reading { try $0.amountsInFlight(on: chain) }
-            }
-            let some = wallets[start...].prefix(Self.width)
-            let found = try await self.balances(of: some, names, provenBy: client, inFlight: inFlight)
-            // A node that hangs would cost its time limit for each of the remaining wallets.
-            if start >= named.count, case .failure(let error) = found.first?.amount,
-                found.allSatisfy({ (try? $0.amount.get()) == nil }), some.endIndex < wallets.count
-            {
-                throw CommandFailure.failed(error.sentence, hint: "Run the command again, or add another --node.")
-            }
-            balances += found
-            progress(some.endIndex, wallets.count)
+        for start in stride(from: 0, to: wallets.count, by: Self.pageSize) {
+            let inFlight = try journal?.reading { try $0.amountsInFlight(on: chain) }
+            let page = try await wallets.indices[start...].prefix(Self.pageSize).concurrentMap(
+                progress: { progress(start + $0, wallets.count) },
+                { place -> [Balance] in
+                    // A node that hangs would cost its time limit for each of the remaining wallets.
+                    if let error = failures.withLock({ $0.count < Self.mostFailures ? nil : $0.first }) {
+                        throw CommandFailure.failed(
+                            error.sentence, hint: "Run the command again, or add another --node.")
+                    }
+                    let found = try await self.balances(of: wallets[place], names, provenBy: client, inFlight: inFlight)
+                    let error = place < named.count ? nil : Self.failure(ofAll: found)
+                    failures.withLock { inRow in
+                        if let error { inRow.append(error) } else { inRow = [] }
+                    }
+                    return found
+                })
+            balances += page.joined()
         }
         return balances
     }
@@ -80,37 +88,37 @@ extension ChainReader {
     package func hasHistory(ofAny addresses: [String]) async throws -> Bool {
         let chain: ChainName
         do { chain = try await name() } catch { throw CommandFailure.failed(error.sentence) }
-        for text in addresses {
-            guard let address = chain.address(written: text) else { throw CommandFailure.forged }
-            do {
-                if try await patience.retrying({ try await nodes.wasUsed(address, for: []) }) { return true }
-            } catch {
-                throw CommandFailure.failed(SignerError(error).sentence, hint: "Run the command again.")
+        for page in addresses.pages(of: Self.searchedAtOnce) {
+            let found = try await page.concurrentMap { text -> Bool in
+                guard let address = chain.address(written: text) else { throw CommandFailure.forged }
+                do {
+                    return try await patience.retrying { try await nodes.wasUsed(address, for: []) }
+                } catch {
+                    throw CommandFailure.failed(SignerError(error).sentence, hint: "Run the command again.")
+                }
             }
+            if found.contains(true) { return true }
         }
         return false
     }
 
+    /// nil if any of them was read.
+    private static func failure(ofAll balances: [Balance]) -> SignerError? {
+        guard case .failure(let error) = balances.first?.amount else { return nil }
+        return balances.allSatisfy { (try? $0.amount.get()) == nil } ? error : nil
+    }
+
     private func balances(
-        of wallets: ArraySlice<WalletSource>, _ names: ChainNames, provenBy client: WalletClient,
+        of wallet: WalletSource, _ names: ChainNames, provenBy client: WalletClient,
         inFlight: [Address: AmountsInFlight]?
     ) async throws -> [Balance] {
-        try await withThrowingTaskGroup(of: (Int, [Balance]).self) { group in
-            for (place, wallet) in wallets.enumerated() {
-                group.addTask {
-                    let text = try await client.firstAddress(of: wallet, on: network)
-                    guard let address = names.chain.address(written: text) else { throw CommandFailure.forged }
-                    var found = await nodes.balances(
-                        of: address, named: wallet.name?.text, names, inFlight: inFlight.map { $0[address] ?? [:] },
-                        patience: patience)
-                    for each in found.indices where wallet.name == nil { found[each].origin = wallet.origin }
-                    return (place, found)
-                }
-            }
-            var all = [[Balance]](repeating: [], count: wallets.count)
-            for try await (place, found) in group { all[place] = found }
-            return all.flatMap(\.self)
-        }
+        let text = try await client.firstAddress(of: wallet, on: network)
+        guard let address = names.chain.address(written: text) else { throw CommandFailure.forged }
+        var found = await nodes.balances(
+            of: address, named: wallet.name?.text, names, inFlight: inFlight.map { $0[address] ?? [:] },
+            patience: patience)
+        for each in found.indices where wallet.name == nil { found[each].origin = wallet.origin }
+        return found
     }
 }
 

@@ -85,13 +85,7 @@ struct RPCEndpoint: Sendable {
     private func outcomes(
         of calls: [RPCCall], for client: SignerRequest.Client, _ reservation: AnswerBudget.Reservation
     ) async -> [Outcome] {
-        guard calls.count > 1 else { return [await outcome(of: calls[0], for: client, reservation)] }
-        return await withTaskGroup { group in
-            for (place, call) in calls.enumerated() {
-                group.addTask { (place: place, outcome: await outcome(of: call, for: client, reservation)) }
-            }
-            return await group.reduce(into: []) { $0.append($1) }.sorted { $0.place < $1.place }.map(\.outcome)
-        }
+        await calls.concurrentMap(width: calls.count) { await outcome(of: $0, for: client, reservation) }
     }
 
     private func outcome(

@@ -40,25 +40,20 @@ extension Payments {
     ///
     /// - Returns: why a count is missing.
     func countUsedNonces() async -> String? {
-        await withTaskGroup(of: String?.self) { group in
-            for (chain, payer) in accounts where payer.network == .ethereum {
-                group.addTask {
-                    do {
-                        let name = AccountName(chain: try await chain.context.nodes.name(), address: payer.address)
-                        guard readings.status.usedCounts[name] == nil else { return nil }
-                        let count = try await chain.usedCount(of: payer)
-                        readings.update { $0.usedCounts[name] = count }
-                        return nil
-                    } catch {
-                        return "Only the nonces on the signer's EVM chains can show that it's complete. "
-                            + SignerError(error).sentence
-                    }
-                }
+        let failures = await accounts.filter { $0.payer.network == .ethereum }.concurrentMap { account -> String? in
+            let (chain, payer) = account
+            do {
+                let name = AccountName(chain: try await chain.context.nodes.name(), address: payer.address)
+                guard readings.status.usedCounts[name] == nil else { return nil }
+                let count = try await chain.usedCount(of: payer)
+                readings.update { $0.usedCounts[name] = count }
+                return nil
+            } catch {
+                return "Only the nonces on the signer's EVM chains can show that it's complete. "
+                    + SignerError(error).sentence
             }
-            var first: String?
-            for await failure in group { first = first ?? failure }
-            return first
         }
+        return failures.compactMap(\.self).first
     }
 
     /// Compares the counts with the journal.

@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NodeAccess
 import Timing
 
 /// Sweeps that run together. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
 struct SweepBatch {
-    /// How many deposits call the node at a time.
-    private static let width = 8
+    /// How far the batch is.
+    struct Progress: Sendable {
+        var finishedCount = 0
+        /// Whether all its other sweeps wait for people.
+        var awaitsApproval = false
+    }
+
+    private static let admittedAtOnce = 8
     private static let pauses = Duration.milliseconds(100)...Duration.seconds(2)
 
     private let route: SweepRoute
@@ -29,17 +36,27 @@ struct SweepBatch {
     /// - Parameters:
     ///   - isLast: if false, it doesn't wait for people, because other deposits are waiting for their turn.
     ///   - isOnePass: whether the run never had time to wait. Otherwise, no gas is sent after the timeout.
-    mutating func finish(isLast: Bool, isOnePass: Bool) async throws {
+    mutating func finish(isLast: Bool, isOnePass: Bool, report: (Progress) -> Void) async throws {
         var pause = Self.pauses.lowerBound
         while true {
             if claims.allSatisfy({ $0.steps.isEmpty || $0.awaitsApproval }) { isFull = false }
-            while !isFull, !queue.isEmpty, isOnePass || route.hasTime { await admitNext() }
+            while !isFull, !queue.isEmpty, isOnePass || route.hasTime {
+                await admitNext()
+                report(progress)
+            }
             await update(sweeps.indices.filter { sweeps[$0].phase == .admitted }) { await $0.advance() }
+            report(progress)
             if !isLast, queue.isEmpty, claims.allSatisfy(\.awaitsApproval) { return }
             guard sweeps.contains(where: { $0.phase != .over }), route.hasTime else { return }
             try await route.clock.pause(for: pause)
             pause = min(pause * 2, Self.pauses.upperBound)
         }
+    }
+
+    private var progress: Progress {
+        let finished = sweeps.count { $0.phase == .over }
+        let held = sweeps.count { $0.phase == .admitted && $0.claim.awaitsApproval }
+        return Progress(finishedCount: finished, awaitsApproval: held > 0 && finished + held == sweeps.count)
     }
 
     private var queue: [Int] {
@@ -49,7 +66,7 @@ struct SweepBatch {
     var claims: [SweepClaim<PricedStep>] { earlierClaims + sweeps.filter { $0.phase == .admitted }.map(\.claim) }
 
     private mutating func admitNext() async {
-        let next = Array(queue.prefix(Self.width))
+        let next = Array(queue.prefix(Self.admittedAtOnce))
         await update(next) { await $0.price() }
         let priced = next.filter { sweeps[$0].phase == .queued }
         var obstacles: [SweepObstacle] = []
@@ -69,7 +86,7 @@ struct SweepBatch {
             for place in priced { sweeps[place].end(after: error) }
         }
         // Pricing the other wallets without gas would take several calls each, for the same result.
-        if obstacles.count(where: \.isOfFees) == Self.width {
+        if obstacles.count(where: \.isOfFees) == Self.admittedAtOnce {
             let obstacle = obstacles[0]
             await update(queue) { await $0.leaveIfWithoutGas(because: obstacle) }
         }
@@ -78,17 +95,11 @@ struct SweepBatch {
 
     private mutating func update(_ places: [Int], _ work: @escaping @Sendable (inout DepositSweep) async -> Void) async
     {
-        for start in stride(from: 0, to: places.count, by: Self.width) {
-            await withTaskGroup(of: (Int, DepositSweep).self) { group in
-                for place in places[start...].prefix(Self.width) {
-                    group.addTask { [sweep = sweeps[place]] in
-                        var sweep = sweep
-                        await work(&sweep)
-                        return (place, sweep)
-                    }
-                }
-                for await (place, sweep) in group { sweeps[place] = sweep }
-            }
+        let updated = await places.map { sweeps[$0] }.concurrentMap { sweep -> DepositSweep in
+            var sweep = sweep
+            await work(&sweep)
+            return sweep
         }
+        for (place, sweep) in zip(places, updated) { sweeps[place] = sweep }
     }
 }

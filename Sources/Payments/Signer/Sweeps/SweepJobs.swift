@@ -19,6 +19,8 @@ final class SweepJobs: Sendable {
         var readCount = 0
         /// As they are sent, which takes a fraction of the memory.
         var results: [WrittenJSON] = []
+        /// Of the batch whose results are still to come.
+        var batch = SweepBatch.Progress()
         var notice: String?
         var error: SignerRefusal?
         /// nil while it runs.
@@ -94,6 +96,8 @@ final class SweepJobs: Sendable {
             progress.id = id
             progress.isDone = job.end != nil && rest.count <= Self.pageSize
             progress.readCount = Int64(job.readCount)
+            progress.finishedCount = Int64(job.results.count + job.batch.finishedCount)
+            progress.awaitsApproval = job.end == nil && job.batch.awaitsApproval
             progress.sweeps = try rest.prefix(Self.pageSize).map { try SweepResult(response: $0.bytes) }
             progress.notice = job.notice
             progress.error = job.error
@@ -108,12 +112,13 @@ final class SweepJobs: Sendable {
     }
 
     private func work(on id: String, _ route: SweepRoute) async {
-        var run = SweepRun(on: route, busy: busy)
+        var run = SweepRun(on: route, busy: busy) { batch in self.update(id) { $0.batch = batch } }
         do {
             try await run.sweep { readCount, results in
                 update(id) { job in
                     job.readCount = readCount
                     job.results += results
+                    job.batch = SweepBatch.Progress()
                 }
             }
         } catch {

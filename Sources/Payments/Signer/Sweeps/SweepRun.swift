@@ -4,6 +4,7 @@
 import ChainNaming
 import Contract
 import Intent
+import NodeAccess
 import PaymentJournal
 import SignerAPI
 import Synchronization
@@ -28,10 +29,13 @@ struct SweepRun {
 
     private let route: SweepRoute
     private let busy: BusyDeposits
+    private let progress: @Sendable (SweepBatch.Progress) -> Void
     /// What the unfinished sweeps of earlier batches still need of the budgets.
     private var claims: [SweepClaim<PricedStep>] = []
 
-    init(on route: SweepRoute, busy: BusyDeposits) {
+    /// - Parameter progress: gets how far the current batch is.
+    init(on route: SweepRoute, busy: BusyDeposits, progress: @escaping @Sendable (SweepBatch.Progress) -> Void) {
+        self.progress = progress
         self.route = route
         self.busy = busy
     }
@@ -84,9 +88,13 @@ struct SweepRun {
         var found: [Payer] = []
         for data in deposits { found.append(try await route.deposit(data)) }
         guard !isQuery else {
-            var answers = found.map { DepositSweep(of: $0, on: route) }
-            for place in answers.indices where route.order.onlyUse { try await answers[place].readUse() }
-            return answers
+            let answers = found.map { DepositSweep(of: $0, on: route) }
+            guard route.order.onlyUse else { return answers }
+            return try await answers.concurrentMap { answer -> DepositSweep in
+                var answer = answer
+                try await answer.readUse()
+                return answer
+            }
         }
         let rules = try await route.chain.context.rules.recent()
         // A top-up that only the audit log has must be known before any coins are counted.
@@ -109,7 +117,7 @@ struct SweepRun {
         var batch = SweepBatch(sweeps, on: route)
         await batch.survey()
         batch.earlierClaims = claims
-        if !onlySurveying { try await batch.finish(isLast: isLast, isOnePass: isOnePass) }
+        if !onlySurveying { try await batch.finish(isLast: isLast, isOnePass: isOnePass, report: progress) }
         claims = batch.claims
         return batch.sweeps
     }

@@ -7,12 +7,13 @@ import Contract
 import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
 import SignerAPI
 import TextFormats
 import Wallets
 
 /// The rows of a list that are still to pay on one chain.
-struct ChainPart {
+struct ChainPart: Sendable {
     /// All rows of one asset.
     private struct Sum {
         let sample: FeeSample
@@ -27,8 +28,7 @@ struct ChainPart {
     private var sums: [Currency: Sum] = [:]
     private var hasNewIDs = false
     private var walletID: [UInt8]?
-    /// Read for the first ``objection(to:)``.
-    private var coins: Amount?
+    private var balances: [Currency: Amount] = [:]
 
     init(_ chain: any PayingChain, _ chosen: ChainChoice.Chosen, firstRow: Int = 0) {
         self.chain = chain
@@ -66,11 +66,18 @@ struct ChainPart {
         return try payer.use(signing: content, walletID: walletID)
     }
 
+    /// Reads the balances of the coin and of the rows' assets. Call it once the rows are added.
+    mutating func readBalances() async throws {
+        guard !sums.isEmpty else { return }
+        let assets = Array(Set(sums.keys).union([names.coin]))
+        let (nodes, holder) = (chain.context.nodes, payer.address)
+        let found = try await assets.concurrentMap { try await nodes.balance(of: $0, heldBy: holder) }
+        for (asset, amount) in zip(assets, found) { balances[asset] = amount }
+    }
+
     /// Asks the node about a row that was added.
-    mutating func objection(to payable: ListCheck.Payable) async throws -> SignerError? {
-        let held = if let coins { coins } else { try await balance(of: names.coin) }
-        coins = held
-        return try await payable.resolved.objection(having: held, like: sample(for: payable))
+    func objection(to payable: ListCheck.Payable) async throws -> SignerError? {
+        try await payable.resolved.objection(having: balance(of: names.coin), like: sample(for: payable))
     }
 
     private func sample(for payable: ListCheck.Payable) -> FeeSample {
@@ -90,10 +97,10 @@ struct ChainPart {
         }
     }
 
-    func totals() async throws -> [CheckedTotal] {
+    func totals() throws -> [CheckedTotal] {
         var totals: [CheckedTotal] = []
         for (asset, sum) in sums.sorted(by: { $0.key.symbol < $1.key.symbol }) {
-            let balance = try await balance(of: asset)
+            let balance = try balance(of: asset)
             totals.append(
                 CheckedTotal {
                     $0.amount = asset.text(sum.amount)
@@ -106,8 +113,8 @@ struct ChainPart {
         return totals
     }
 
-    func summary() async throws -> CheckedChain {
-        let fees = try await fees()
+    func summary() throws -> CheckedChain {
+        let fees = try fees()
         return CheckedChain {
             $0.chain = names.chain.word
             $0.chainID = names.chain.id
@@ -117,11 +124,11 @@ struct ChainPart {
     }
 
     /// The highest fees, against the coins that the payments leave; nil without an estimate.
-    private func fees() async throws -> CheckedFees? {
+    private func fees() throws -> CheckedFees? {
         guard !sums.isEmpty, let fees = FeeSample.total(of: sums.values.map { ($0.sample, $0.count) }) else {
             return nil
         }
-        let left = try await balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
+        let left = try balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
         return CheckedFees {
             $0.amount = names.coin.text(fees)
             $0.balance = names.coin.text(left)
@@ -129,8 +136,8 @@ struct ChainPart {
         }
     }
 
-    private func balance(of asset: Currency) async throws -> Amount {
-        guard let balance = try await chain.context.nodes.balance(of: asset, heldBy: payer.address) else {
+    private func balance(of asset: Currency) throws -> Amount {
+        guard let balance = balances[asset] else {
             throw SignerError(
                 .nodeUnavailable, "The \(asset.symbol) contract doesn't report a balance on \(names.chain).",
                 hint: #"check that the asset's "contract" and "chain_id" in the rules match the node's chain"#)

@@ -6,6 +6,7 @@ import Contract
 import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
 import PaymentEngine
 import PaymentJournal
 import PaymentLists
@@ -80,22 +81,41 @@ struct ListCheck: Sendable {
             let text = try? written[place].get().to.string()
             list.payments[place].isUnknownName = text.map { !names.contains($0.lowercased()) } ?? true
         }
-        for case (let place, .toPay(let payable, _, _, _)) in rows.enumerated() where askingNode {
-            guard let objection = try await parts[payable.place]?.objection(to: payable) else { continue }
+        let unread = parts.values.sorted { $0.firstRow < $1.firstRow }
+        async let obstacle = Self.firstObstacle(among: unread)
+        for place in parts.keys.sorted() { try await parts[place]?.readBalances() }
+        for (place, objection) in askingNode ? try await objections(to: rows, parts) : [:] {
             list.payments[place].forecast = SignerError.Cause.nodeRefused.rawValue
             list.payments[place].explanation = objection.sentence + (objection.hint.map { " Hint: \($0)." } ?? "")
         }
         list.budgets = forecast.budgets
+        list.obstacle = try await obstacle
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
-            if list.obstacle == nil { list.obstacle = try await part.obstacle().map(SignerRefusal.init) }
-            list.totals += try await part.totals()
-            list.chains.append(try await part.summary())
+            list.totals += try part.totals()
+            list.chains.append(try part.summary())
         }
         list.chain = list.chains[0].chain
         list.chainID = list.chains[0].chainID
         list.from = list.chains[0].from
         list.fees = list.chains[0].fees
         return list
+    }
+
+    private static func firstObstacle(among parts: [ChainPart]) async throws -> SignerRefusal? {
+        for part in parts {
+            if let obstacle = try await part.obstacle() { return SignerRefusal(obstacle) }
+        }
+        return nil
+    }
+
+    /// Why the node would refuse rows, by their places.
+    private func objections(to rows: [Row], _ parts: [Int: ChainPart]) async throws -> [Int: SignerError] {
+        var due: [(row: Int, payable: Payable)] = []
+        for case (let row, .toPay(let payable, _, _, _)) in rows.enumerated() { due.append((row, payable)) }
+        let found = try await due.concurrentMap { try await parts[$0.payable.place]?.objection(to: $0.payable) }
+        var objections: [Int: SignerError] = [:]
+        for (each, objection) in zip(due, found) { objections[each.row] = objection }
+        return objections
     }
 
     /// Each chain resolves all of its rows together.

@@ -55,6 +55,8 @@ package struct SweepProgress: APIObject {
     package var id = ""
     package var isDone = false
     package var readCount: Int64 = 0
+    package var finishedCount: Int64?
+    package var awaitsApproval = false
     package var sweeps: [SweepResult] = []
     package var notice: String?
     package var error: SignerRefusal?
@@ -63,6 +65,11 @@ package struct SweepProgress: APIObject {
         Member(\.id, "id", Text(), "The job's ID. The signer forgets it at a restart, or some minutes after its end."),
         Member(\.isDone, "done", Truth(), "True if the job has ended, and no more results follow these."),
         Member(\.readCount, "read", Forms.count, "How many wallets the job has read."),
+        Member(
+            \.finishedCount, "finished", Forms.count.optional,
+            "How many wallets the job has finished with. Their results can follow later."),
+        Member(
+            \.awaitsApproval, "awaits_approval", TrueOrAbsent(), "True while the job only waits for approvals."),
         Member(
             \.sweeps, "sweeps", List(Nested<SweepResult>()),
             "Up to 1,000 more results, in the order in which the job has finished with their wallets."),

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
+import CommandKit
 
 extension CommandGroup {
     /// The commands for people who run servers.
@@ -13,6 +14,12 @@ extension CommandGroup {
             ])
     }
 }
+
+extension DoctorCommand: LongCommand {}
+extension AuditVerifyCommand: LongCommand {}
+extension AuditShowCommand: LongCommand {}
+extension AuditReconcileCommand: LongCommand {}
+extension AuditArchiveCommand: LongCommand {}
 
 /// `renclave audit …`
 struct AuditCommand: ParsableCommand {

@@ -16,6 +16,20 @@ extension CommandGroup {
     }
 }
 
+extension SendCommand: LongCommand {}
+extension SweepCommand: LongCommand {}
+extension BalanceCommand: LongCommand {}
+extension PaymentsListCommand: LongCommand {}
+extension PaymentsShowCommand: LongCommand {}
+extension PaymentsCancelCommand: LongCommand {}
+extension PaymentsConfirmCommand: LongCommand {}
+extension PaymentsBackupCommand: LongCommand {}
+extension PaymentsRecoverCommand: LongCommand {}
+extension PaymentsMoveCommand: LongCommand {}
+extension WalletAddressCommand: LongCommand {}
+extension WalletListCommand: LongCommand {}
+extension WalletSignBatchCommand: LongCommand {}
+
 /// `renclave payments …`
 struct PaymentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

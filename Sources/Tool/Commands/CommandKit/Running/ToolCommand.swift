@@ -42,7 +42,11 @@ extension ParsableCommand {
             }
             let names = configuration.subcommands.compactMap { $0.configuration.commandName }
             session = try session.enteringSandbox(for: member, arguments, commands: Set(names))
-            return try await member.run(in: session.addressed(by: member, arguments))
+            let addressed = session.addressed(by: member, arguments)
+            guard let long = member as? any LongCommand, let heartbeat = session.output.heartbeat else {
+                return try await member.run(in: addressed)
+            }
+            return try await heartbeat.run(long, in: addressed)
         } catch let failure as CommandFailure {
             session.output.failure(failure)
             return failure.status

@@ -21,6 +21,8 @@ package struct CommandOutput: Reporter {
     package let isTerminal: Bool
     /// The columns of that terminal, if it tells them.
     package let width: Int?
+    /// Only the output of a real process has one.
+    var heartbeat: Heartbeat?
     private let standardOutput: Sink
     private let standardError: Sink
     private var rewritten: @Sendable (String) -> String = { $0 }
@@ -75,6 +77,9 @@ package struct CommandOutput: Reporter {
     package func remark(_ text: String) {
         toStandardError(TerminalText.printable(rewritten(text)) + "\n")
     }
+
+    /// Records what a ``LongCommand`` is doing. That is written only after a silence.
+    package func record(_ activity: Activity) { heartbeat?.record(activity) }
 
     /// Tells a person at a terminal what comes next. A script gets nothing.
     package func suggest(_ text: String) {

@@ -12,22 +12,25 @@ extension CommandSession {
         _ = renclave_forbid_core_files()
         // A signer keeps a lock file open for each address.
         _ = renclave_raise_open_files()
+        let heartbeat = Heartbeat()
+        func sink(_ number: CInt) -> CommandOutput.Sink {
+            { text throws(OutputError) in
+                heartbeat.beginTransfer()
+                defer { heartbeat.endTransfer() }
+                try FileDescriptor(number: number).write(text)
+            }
+        }
+        var output = CommandOutput(
+            isTerminal: isatty(STDOUT_FILENO) == 1, width: terminalWidth, standardOutput: sink(STDOUT_FILENO),
+            standardError: sink(STDERR_FILENO))
+        output.heartbeat = heartbeat
         return CommandSession(
             environment: { name in
                 // The value is copied immediately, and nothing in this process changes the environment.
                 unsafe getenv(name).map { unsafe String(cString: $0) }
             },
-            input: StandardInput(),
-            output: CommandOutput(
-                isTerminal: isatty(STDOUT_FILENO) == 1,
-                width: terminalWidth,
-                standardOutput: { text throws(OutputError) in
-                    try FileDescriptor(number: STDOUT_FILENO).write(text)
-                },
-                standardError: { text throws(OutputError) in
-                    try FileDescriptor(number: STDERR_FILENO).write(text)
-                }
-            ),
+            input: StandardInput(heartbeat: heartbeat),
+            output: output,
             timeLimit: .seconds(15)
         )
     }

@@ -7,19 +7,27 @@ import Session
 
 /// The standard input of this process.
 struct StandardInput: CommandInput {
+    let heartbeat: Heartbeat
+
     var isTerminal: Bool { isatty(STDIN_FILENO) == 1 }
 
     func read(limit: Int) throws(SecretInputError) -> [UInt8] {
-        try FileDescriptor(number: STDIN_FILENO).read(limit: limit)
+        heartbeat.beginTransfer()
+        defer { heartbeat.endTransfer() }
+        return try FileDescriptor(number: STDIN_FILENO).read(limit: limit)
     }
 
     func secret(limit: Int) throws(SecretInputError) -> SecretBytes {
-        try FileDescriptor(number: STDIN_FILENO).readSecret(limit: limit)
+        heartbeat.beginTransfer()
+        defer { heartbeat.endTransfer() }
+        return try FileDescriptor(number: STDIN_FILENO).readSecret(limit: limit)
     }
 
     func hiddenText(
         limit: Int, isWhole: (borrowing Span<UInt8>) -> Bool
     ) throws(SecretInputError) -> SecretBytes {
+        heartbeat.beginTransfer()
+        defer { heartbeat.endTransfer() }
         let shown = try attributes()
         try apply(Self.hidden(shown))
         // This discards unread input, so that no part of a secret reaches the shell.
@@ -34,6 +42,8 @@ struct StandardInput: CommandInput {
     }
 
     func line(limit: Int) throws(SecretInputError) -> [UInt8] {
+        heartbeat.beginTransfer()
+        defer { heartbeat.endTransfer() }
         var line: [UInt8] = []
         var key: [UInt8] = [0]
         while true {

@@ -61,10 +61,10 @@ struct AuditReconcileCommand: ToolCommand {
         guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
         let chat = try notice.chat(in: session)
         var terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
-        terms.slices = SliceStore(prefix: progressPrefix(of: terms, manifest, in: session)) {
-            [output = session.output] in
-            output.remark($0)
-        }
+        let output = session.output
+        terms.slices = SliceStore(
+            prefix: progressPrefix(of: terms, manifest, in: session), say: { output.remark($0) },
+            progress: { step, done, total in output.record(.step("reading \(step)", done: done, total: total)) })
         terms.repeatsFindings = outputs.evidence != nil
         let files = try outputs.prepare(manifests: manifests.all)
         if let evidence = outputs.evidence, manifests.all.count > manifests.own.count {

@@ -122,8 +122,7 @@ struct DoctorCommand: ToolCommand {
         guard !chains.isEmpty else {
             throw CommandFailure.misuse("There are no nodes to check.", hint: "Set RENCLAVE_NODE to CHAIN=URL.")
         }
-        var reports: [NodeReport] = []
-        for chain in chains { reports += await chain.reports() }
+        let reports = Array(await chains.concurrentMap { await $0.reports() }.joined())
         let all = reports.flatMap(\.findings)
         if json {
             let nodes = reports.map { report in

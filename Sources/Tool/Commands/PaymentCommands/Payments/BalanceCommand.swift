@@ -103,12 +103,11 @@ struct BalanceCommand: ToolCommand {
         }
         return try await access.withClient(in: session) { client in
             var balances: [[Balance]] = []
-            var progress = WalletProgress()
             for chain in chains {
                 let found = try await chain.balances(
                     under: rules, deposits: wallets, provenBy: client, journal: journal
                 ) {
-                    progress.show($0, of: $1, on: session.output)
+                    session.output.record(.step("reading balances", done: $0, total: $1))
                 }
                 balances.append(found)
             }

@@ -221,7 +221,10 @@ struct SendCommand: ToolCommand {
         // A correction that a person has yet to confirm would otherwise be a conflict, which no node is asked about.
         var terms = plan.terms
         terms.corrections = Set(plan.items.filter(\.entry.corrects).map(\.row.id))
-        let refusals = try await client.refusals(of: plan.items.filter(\.isDue).map(\.row), from: from, under: terms)
+        let due = plan.items.filter(\.isDue).map(\.row)
+        let refusals = try await client.refusals(of: due, from: from, under: terms) {
+            session.output.record(.step("checking rows", done: $0, total: due.count))
+        }
         plan.record(refusals: refusals)
         try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
         try plan.requireBalance()

@@ -35,7 +35,7 @@ extension SignerClient {
         let id = job.id
         var results: [[UInt8]: SweepResult] = [:]
         var count = 0
-        var wallets = WalletProgress()
+        defer { output.record(.working) }
         var notice: String?
         var pause = Duration.milliseconds(10)
         while true {
@@ -45,9 +45,7 @@ extension SignerClient {
             if job.isDone { break }
             if let new = job.notice, new != notice { output.remark(new) }
             notice = job.notice
-            if (1..<max(order.deposits.count, 1)).contains(Int(job.readCount)) {
-                wallets.show(Int(job.readCount), of: order.deposits.count, on: output)
-            }
+            output.record(job.activity(total: order.deposits.count))
             if job.sweeps.isEmpty { try await Task.sleep(for: pause) }
             pause = min(pause * 9 / 8, .seconds(1))
             job = try await progress(ofSweep: id, after: count)
@@ -59,5 +57,15 @@ extension SignerClient {
             }
             return result
         }
+    }
+}
+
+extension SweepProgress {
+    fileprivate func activity(total: Int) -> Activity {
+        if awaitsApproval { return .waitingForPeople("for people to approve sweeps in their inbox") }
+        let read = Int(clamping: readCount)
+        if read > 0, read < total { return .step("reading wallets", done: read, total: total) }
+        guard let finishedCount, finishedCount >= 0 else { return .working }
+        return .step("sweeping", done: Int(clamping: finishedCount), total: total)
     }
 }
