@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A dry run refuses what its payment would refuse."""
+"""A dry run refuses what its payment would refuse, and like a payment, it overlaps its node calls."""
 
+import functools
 import json
 import subprocess
 import threading
@@ -61,3 +62,17 @@ def test_a_command_says_how_far_it_is_while_its_signer_waits_for_the_node(payer)
         has_spoken.set()
         command.stderr.read()
     assert line.startswith("Still working: checking rows, 50% done") and command.returncode == 0
+
+
+def test_the_independent_calls_of_a_quote_are_made_at_the_same_time(payer, chain):
+    def answer(method, parameters):
+        del chain.node.faults[method]
+        together.wait()
+        return chain.node.honest(method, parameters)
+
+    methods = {"solana": ["getRecentPrioritizationFees", "simulateTransaction", "getLatestBlockhash"],
+               "tron": ["wallet/getaccountresource", "wallet/getchainparameters"]}[chain.name]
+    together = threading.Barrier(len(methods), timeout=PATIENCE)
+    chain.node.faults |= {method: functools.partial(answer, method) for method in methods}
+    assert payer.order("invoice", f"1 {chain.token}")["state"] == "sent"
+    assert not chain.node.faults and not together.broken

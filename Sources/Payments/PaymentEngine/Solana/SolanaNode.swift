@@ -27,6 +27,22 @@ package protocol SolanaCalls: ViewedNode {
     func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
     func firstAvailableSlot() async throws(SignerError) -> Int64
+    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
+    func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second)
+}
+
+extension SolanaCalls {
+    /// One after the other, which keeps a simulation repeatable.
+    package func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second) {
+        let earlier = try await first(self)
+        return (earlier, try await second(self))
+    }
 }
 
 /// A blockhash, with the slot in which the node has given it.
@@ -82,13 +98,6 @@ package struct SolanaInclusion: Sendable {
     }
 }
 
-/// What a payer has, and in which slot.
-private struct SolanaFunds: Sendable {
-    let slot: Int64
-    let lamports: UInt64
-    let tokens: UInt64
-}
-
 /// The response to one call for the transactions of several addresses.
 private struct SolanaStatuses: Sendable {
     let slot: Int64
@@ -104,9 +113,6 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     /// Bounds one survey, because each proof for an attempt from the audit log takes dozens of calls.
     private static var mostHistories: Int { 4 }
 
-    /// Covers the fee and the rent of any payment.
-    private static var ampleLamports: UInt64 { 10_000_000 }
-
     let calls: Calls
     let chain: SolanaChain
 
@@ -116,57 +122,7 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     }
 
     package func terms(for transfer: SolanaTransfer, paymentID: String) async throws(SignerError) -> SolanaChain.Terms {
-        let (view, own) = (calls.shared, [chain.address] + [transfer.token?.source].compactMap(\.self))
-        let ages = view.beginQuote(of: chain.address)
-        defer { view.endQuote(of: chain.address) }
-        let (funds, hasDestination) = try await funds(in: own, for: transfer, youngerThan: ages.account)
-        let prices = try await view.read(.prices(of: own.flatMap(\.self)), youngerThan: ages.account) {
-            () throws(SignerError) in try await calls.recentPrices(for: own + [transfer.creditedAccount]).sorted()
-        }
-        let trial = transfer.message(
-            from: chain.address, reference: chain.reference(for: paymentID),
-            blockhash: [UInt8](repeating: 0, count: 32), price: 0)
-        let failure = try await calls.failure(simulating: trial)
-        // Last, so that it is as fresh as it can be.
-        let blockhash = try await view.read(.anchor, youngerThan: ages.chain) { () throws(SignerError) in
-            let blockhash = try await calls.finalizedBlockhash()
-            try await requireFresh(slot: blockhash.slot)
-            return blockhash
-        }
-        return SolanaChain.Terms(
-            blockhash: blockhash, block: funds.slot, lamports: funds.lamports, tokens: funds.tokens,
-            isDestinationMissing: !hasDestination, price: prices.isEmpty ? 0 : prices[prices.count / 2],
-            failure: failure)
-    }
-
-    /// The cluster's pace is measured only for an age at which it matters.
-    private func requireFresh(slot: Int64) async throws(SignerError) {
-        let time = try await calls.time(ofSlot: slot)
-        let now = calls.shared.now
-        var oldest = SolanaPace.oldestViews.lowerBound
-        if let time, SolanaPace.oldestViews.contains(now.time(since: time)) {
-            oldest = await calls.oldestView(ofSlot: slot, at: time)
-        }
-        try SolanaChain.requireFresh(time, youngerThan: oldest, at: now)
-    }
-
-    private func funds(
-        in own: [[UInt8]], for transfer: SolanaTransfer, youngerThan age: Duration
-    ) async throws(SignerError) -> (SolanaFunds, hasDestination: Bool) {
-        let (view, fact) = (calls.shared, NodeView.Fact.account(own.flatMap(\.self)))
-        // A wallet that is short may have been funded since.
-        if let funds: SolanaFunds = view.known(fact, youngerThan: age), funds.lamports >= Self.ampleLamports,
-            (transfer.token == nil ? funds.lamports : funds.tokens) >= transfer.amount,
-            let exists: Bool = view.known(.existence(transfer.creditedAccount), youngerThan: .seconds(60))
-        {
-            return (funds, exists)
-        }
-        let (slot, accounts) = try await calls.accounts(own + [transfer.creditedAccount])
-        let funds = SolanaFunds(
-            slot: slot, lamports: accounts[0]?.lamports ?? 0,
-            tokens: transfer.token == nil ? 0 : accounts[1]?.tokenBalance ?? 0)
-        view.record(funds, as: fact)
-        return (funds, accounts[own.count] != nil)
+        try await calls.terms(for: transfer, from: chain.address, reference: chain.reference(for: paymentID))
     }
 
     package func finality(withTime: Bool) async throws(SignerError) -> Finality {

@@ -21,6 +21,22 @@ package protocol TronCalls: ViewedNode {
     func receipts(inBlock number: Int64, solid: Bool) async throws(SignerError) -> [TransactionID: TronReceipt]?
     /// Whether it's a lite node that refuses to look up transactions.
     func isHistoryClosed() async throws(SignerError) -> Bool
+    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
+    func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any TronCalls) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any TronCalls) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second)
+}
+
+extension TronCalls {
+    /// One after the other, which keeps a simulation repeatable.
+    package func both<First: Sendable, Second: Sendable>(
+        _ first: @escaping @Sendable (any TronCalls) async throws(SignerError) -> First,
+        _ second: @escaping @Sendable (any TronCalls) async throws(SignerError) -> Second
+    ) async throws(SignerError) -> (First, Second) {
+        let earlier = try await first(self)
+        return (earlier, try await second(self))
+    }
 }
 
 /// A block, or only its header.

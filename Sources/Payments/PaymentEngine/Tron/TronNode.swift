@@ -6,24 +6,6 @@ import NodeCache
 package import SignerAPI
 import TextFormats
 
-/// The blocks from which a transaction is built.
-private struct TronAnchor: Sendable {
-    let solid: TronBlock
-    let head: TronBlock
-}
-
-/// What a payer has, with all transactions up to a block.
-private struct TronFunds: Sendable {
-    let block: Int64
-    let account: TronAccount?
-    let resources: TronResources
-    /// Of the asset that is paid.
-    let balance: Amount
-
-    /// Twice what USDT to a new holder takes, in sun or in energy.
-    var coversAnyFee: Bool { (account?.balance ?? 0) >= (resources.energy >= 270_000 ? 2_000_000 : 30_000_000) }
-}
-
 /// Asks a node about the payments of one address.
 package struct TronNode<Calls: TronCalls>: ExpiringNode {
     private typealias Lookup = ExpiringLookup<TronChain>
@@ -47,81 +29,12 @@ package struct TronNode<Calls: TronCalls>: ExpiringNode {
     }
 
     package func terms(for transfer: TronTransfer, paymentID: String) async throws(SignerError) -> TronChain.Terms {
-        let (view, address) = (calls.shared, chain.address.bytes)
-        let ages = view.beginQuote(of: address)
-        defer { view.endQuote(of: address) }
-        let before = try await anchor(youngerThan: ages.chain).head.number
-        try await requireHistory()
-        let funds = try await funds(for: transfer, after: before, youngerThan: ages.account)
-        // The chain's parameters change at most every six hours.
-        let prices = try await view.read(.prices(of: []), youngerThan: ages.chain * 12) { () throws(SignerError) in
-            try await calls.prices()
-        }
-        let recipient = try await calls.account(transfer.recipient)
-        var tokenTerms: TronChain.TokenTerms?
-        if let token = transfer.token {
-            // USDT's `transfer` returns false when it succeeds, so the call's output says nothing.
-            tokenTerms = try await TronChain.TokenTerms(
-                balance: funds.balance, isForNewHolder: balance(of: transfer.recipient, in: token) == .zero,
-                trial: calls.call(token, data: transfer.callData, from: address))
-        }
-        let anchor = try await anchor(youngerThan: SharedView.oldestAnchor)
-        return TronChain.Terms(
-            solid: anchor.solid, head: anchor.head, payer: funds.account, recipient: recipient,
-            resources: funds.resources, prices: prices, token: tokenTerms, balancesBlock: funds.block)
-    }
-
-    private func anchor(youngerThan age: Duration) async throws(SignerError) -> TronAnchor {
-        try await calls.shared.read(.anchor, youngerThan: age) { () throws(SignerError) in
-            let anchor = try await TronAnchor(
-                solid: calls.newestBlock(solid: true), head: calls.newestBlock(solid: false))
-            try TronChain.requireFresh(
-                Moment(milliseconds: anchor.head.time), youngerThan: TronChain.oldestView, at: calls.shared.now)
-            calls.shared.record(anchor.head.number - anchor.solid.number, as: .finalityLag)
-            return anchor
-        }
-    }
-
-    /// Otherwise the recipient would be paid, and the signer could never say so.
-    private func requireHistory() async throws(SignerError) {
-        let isOpen = try await calls.shared.readOnce(.hasHistory) { () throws(SignerError) -> Bool? in
-            try await calls.isHistoryClosed() ? nil : true
-        }
-        guard isOpen == nil else { return }
-        throw SignerError(
-            .nodeUnavailable,
-            "The node is a lite node that doesn't look up transactions, so it couldn't confirm this payment. Set "
-                + "node.openHistoryQueryWhenLiteFN = true in its configuration, or use another node.")
-    }
-
-    private func funds(
-        for transfer: TronTransfer, after block: Int64, youngerThan age: Duration
-    ) async throws(SignerError) -> TronFunds {
-        let address = chain.address.bytes
-        let fact = NodeView.Fact.account(address + (transfer.token ?? []))
-        // A wallet that is short may have been funded since.
-        if let funds: TronFunds = calls.shared.known(fact, youngerThan: age), funds.balance >= transfer.amount,
-            funds.coversAnyFee
-        {
-            return funds
-        }
-        let (account, resources) = try await (calls.account(address), calls.resources(of: address))
-        var held: Amount? = Amount(UInt64(account?.balance ?? 0))
-        if let token = transfer.token { held = try await balance(of: address, in: token) }
-        guard let held else {
-            throw SignerError(
-                .nodeRefused, "The token contract doesn't report a balance on the node's network.",
-                hint: #"check that the asset's "contract" in the rules is correct for that network"#)
-        }
-        let funds = TronFunds(block: block, account: account, resources: resources, balance: held)
-        calls.shared.record(funds, as: fact)
-        return funds
+        try await calls.terms(for: transfer, from: chain.address.bytes)
     }
 
     /// nil if the contract tells none.
     package func balance(of holder: [UInt8], in token: [UInt8]) async throws(SignerError) -> Amount? {
-        let data = TokenTransfer.balanceSelector + Amount(bytes: holder).word
-        return try await calls.call(token, data: data, from: chain.address.bytes).number
+        try await calls.tokenBalance(of: holder, in: token, askedBy: chain.address.bytes)
     }
 
     package func finality(withTime: Bool) async throws(SignerError) -> Finality {

@@ -163,20 +163,6 @@ extension Node: EVMNode {
         throw SignerError(.nodeUnavailable, "The node responded with the hash of a different transaction.")
     }
 
-    func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any EVMNode) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any EVMNode) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second) {
-        let halves = try await [true, false].concurrentMap { isFirst throws(SignerError) -> (First?, Second?) in
-            if isFirst { return (try await first(self), nil) }
-            return (nil, try await second(self))
-        }
-        guard let one = halves[0].0, let other = halves[1].1 else {
-            throw SignerError(.failed, .internal, "A call to the node has no result.")
-        }
-        return (one, other)
-    }
-
     /// nil for the receipt of a transaction that is not in a block yet, which some nodes and rollups give.
     static func receipt(_ node: JSONNode, of id: TransactionID) throws -> NodeReceipt? {
         let fields = try node.members(["blockNumber", "blockHash", "status", "logs"])
