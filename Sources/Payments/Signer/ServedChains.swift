@@ -20,13 +20,17 @@ struct ServedChains: Sendable {
     let rules: VerifiedRules
     /// A signer without a node opens it at the first use.
     let journal: @Sendable () async -> Journal
+    /// nil until then.
+    let journalIfOpen: @Sendable () async -> Journal?
 
     init(_ options: SignerOptions, accounts: Accounts, monitor: Monitor) async throws {
         let (client, state, logger) = (accounts.client, options.sending.state, monitor.logger)
         let clock = options.clock
         guard !options.chains.isEmpty else {
             (payments, firstEVM, rules) = (nil, nil, VerifiedRules(client: client, directory: nil, clock: clock))
-            journal = LateJournal(at: state, clock: clock, logger: logger).opened
+            let late = LateJournal(at: state, clock: clock, logger: logger)
+            journal = late.opened
+            journalIfOpen = { await late.ifOpen() }
             return
         }
         var payers: [[Payer]] = []
@@ -58,6 +62,7 @@ struct ServedChains: Sendable {
         firstEVM = chains.lazy.compactMap { $0 as? ChainPayments<EVMService> }.first
         self.rules = rules
         self.journal = { journal }
+        journalIfOpen = { journal }
     }
 
     private static func rulesDirectory(_ options: SendingOptions, _ journal: Journal) -> String? {
@@ -99,6 +104,8 @@ private actor LateJournal {
 
     /// Calls that arrive while it opens share one task, which ends when the journal has opened or failed to.
     @Sendable nonisolated func opened() async -> Journal { await task().value }
+
+    func ifOpen() async -> Journal? { await opening?.value }
 
     private func task() -> Task<Journal, Never> {
         let task =

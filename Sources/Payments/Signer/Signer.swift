@@ -37,6 +37,7 @@ package struct Signer: Sendable {
     private let lowBalances: [TypedAmount]
     private let screens: Bool
     private let copier: LogCopier?
+    private let journalIfOpen: @Sendable () async -> Journal?
     /// These are nil without a node.
     let paymentCalls: PaymentCalls?
     private let follower: LogFollower?
@@ -56,6 +57,7 @@ package struct Signer: Sendable {
         let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
         try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
         let rules = served.rules
+        journalIfOpen = served.journalIfOpen
         paymentCalls = served.payments.map {
             PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
         }
@@ -201,13 +203,21 @@ package struct Signer: Sendable {
         alsoRunning timers: [SignerTimer] = [], while serve: () async throws -> Value
     ) async throws -> Value {
         let payments = paymentCalls?.payments
-        return try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await payments?.run() }
-            if let follower { group.addTask { await follower.run() } }
-            if let sweeps = paymentCalls?.sweeps { group.addTask { await sweeps.run() } }
-            group.addTask { await clock.run((payments?.timers ?? []) + timers) }
-            defer { group.cancelAll() }
-            return try await serve()
+        let checkpoint = TimerName.checkpoint.timer { await journalIfOpen()?.checkpointIfDue() }
+        do {
+            let value = try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { await payments?.run() }
+                if let follower { group.addTask { await follower.run() } }
+                if let sweeps = paymentCalls?.sweeps { group.addTask { await sweeps.run() } }
+                group.addTask { await clock.run((payments?.timers ?? []) + timers + [checkpoint]) }
+                defer { group.cancelAll() }
+                return try await serve()
+            }
+            await journalIfOpen()?.finish()
+            return value
+        } catch {
+            await journalIfOpen()?.finish()
+            throw error
         }
     }
 

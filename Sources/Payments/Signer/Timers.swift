@@ -11,6 +11,9 @@ enum TimerName: String {
     case engines
     /// Ends a fault of the journal that has passed. With PostgreSQL, it keeps the lock, or takes it over.
     case journal
+    /// Copies SQLite's write-ahead log into the journal's file. ``CheckpointSchedule`` does that after 3 seconds
+    /// without a commit, and otherwise every 30.
+    case checkpoint
     /// Bounds a journal that is only in memory.
     case oldPayments = "old-payments"
     /// For each chain: continues the open payments that no other signer has.
@@ -48,6 +51,7 @@ enum TimerName: String {
         switch self {
         case .engines: (.milliseconds(250), true)
         case .journal: (.seconds(1), true)
+        case .checkpoint: (.seconds(1), false)
         case .oldPayments: (.seconds(1000), false)
         case .takeover: (.seconds(1), true)
         case .sweeps: (.seconds(1), true)

@@ -188,6 +188,20 @@ package final class Journal: Sendable {
         }
     }
 
+    /// Call it every second. It copies the write-ahead log into the journal's file, if that is due.
+    package func checkpointIfDue() async { await useFile { try $0.checkpointIfDue() } }
+
+    /// Call it last. It leaves everything in the journal's one file.
+    package func finish() async { await useFile { try $0.finish() } }
+
+    /// A failure loses nothing, because the log stays. It's logged as any other fault.
+    private func useFile(_ work: @escaping @Sendable (JournalFile) throws -> Void) async {
+        guard folder != nil else { return }
+        try? await use { store in
+            if let file = (store as? SQLiteStore)?.file { try work(file) }
+        }
+    }
+
     /// nil unless the journal is a file.
     package var freeBytes: Int64? { folder?.freeBytes }
 

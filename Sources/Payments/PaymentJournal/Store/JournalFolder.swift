@@ -45,8 +45,12 @@ package struct JournalFolder: Sendable {
     /// Whether the folder can be written, or could be if its disk had room. It is created if missing.
     package func prepare() -> Bool {
         if (try? Directory.make(path)) == nil, errno == ENOSPC || errno == EDQUOT { return true }
+        return isWritable
+    }
+
+    var isWritable: Bool {
         // The path is copied for the call.
-        return MemberFiles.isDirectory(path) && (unsafe access(path, W_OK | X_OK)) == 0
+        MemberFiles.isDirectory(path) && (unsafe access(path, W_OK | X_OK)) == 0
     }
 
     /// The file appears whole or not at all. So an empty file is damage, and is never taken for a new journal.

@@ -57,9 +57,7 @@ package struct JournalReader: Sendable {
     private func open() throws(JournalFault) -> any Database {
         switch location {
         case .folder(let path):
-            let database = try SQLiteDatabase(JournalFolder(path: path).file)
-            try JournalSchema.requireOwn(database)
-            return database
+            return try JournalFile.openToRead(in: JournalFolder(path: path))
         case .postgres(let url):
             let database = try PostgresDatabase.open(url, writes: false)
             try PostgresSchema.requireOwn(database)
@@ -69,8 +67,7 @@ package struct JournalReader: Sendable {
 
     // MARK: A backup
 
-    /// Writes a checked copy as a SQLite file, which makes a signer wait for a recovery before it signs. A signer's
-    /// writes to a file wait while that is copied.
+    /// Writes a checked copy as a SQLite file, which makes a signer wait for a recovery before it signs.
     ///
     /// - Returns: the file, which isn't published yet, and how many payments it has.
     package func backUp(to path: String) throws(CommandFailure) -> (file: StagedFile, count: Int64) {
@@ -88,14 +85,17 @@ package struct JournalReader: Sendable {
             throw .failed(
                 "\(path.quoted) is another signer's journal.", hint: "Choose a file in a different directory.")
         }
+        if path.hasSuffix("payments.sqlite-wal") || path.hasSuffix("payments.sqlite-shm") {
+            throw .failed("SQLite needs the name \(path.quoted) for a journal.", hint: "Choose a different name.")
+        }
         let source = try explainingFaults(open)
         do {
             var count: Int64 = 0
             let file = try StagedFile(for: path, mode: 0o600) { draft in
                 try Self.copy(source, to: draft)
                 let copy = try SQLiteDatabase(draft)
-                try JournalSchema.prepareToSend(copy)
-                try copy.execute(script: "PRAGMA journal_mode = DELETE")
+                try JournalSchema.requireIntact(copy)
+                try JournalMigration.run(on: copy)
                 try copy.transaction(writes: true) { try Records(database: copy).markAsRestored() }
                 count = try Records(database: copy).countOfPayments()
             }
@@ -143,11 +143,7 @@ package struct JournalReader: Sendable {
             throw .misuse("--state must be a journal directory, and --to must be the database URL.")
         }
         let folder = JournalFolder(path: path)
-        let file = try explainingFaults {
-            let file = try SQLiteDatabase(folder.file)
-            try JournalSchema.prepareToSend(file)
-            return file
-        }
+        let file = try explainingFaults { try JournalFile(in: folder) }
         let store = PostgresStore(url, clock: clock, logger: Logger(label: "move") { _ in SwiftLogNoOpLogHandler() })
         let count = try explainingFaults(of: "\(url)") {
             try store.check(afterFault: false)
@@ -156,7 +152,7 @@ package struct JournalReader: Sendable {
                 guard try target.isEmpty() else { throw Self.notEmpty(afterUnfinishedMove: folder.isMoving) }
                 return try file.transaction(writes: true) {
                     guard try folder.takeAllLocks() else { throw Self.inUse(path.quoted) }
-                    let source = Records(database: file)
+                    let source = Records(database: file.database)
                     let count = try JournalCopy(source: source, target: target).run()
                     try source.markAsRestored()
                     try folder.beginMove()

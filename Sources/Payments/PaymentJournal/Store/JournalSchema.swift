@@ -106,15 +106,10 @@ enum JournalSchema {
     }
 
     /// Reads the whole file. An index that lacks an id would let that id be paid again.
-    static func prepareToSend(_ database: SQLiteDatabase) throws(JournalFault) {
+    static func requireIntact(_ database: SQLiteDatabase) throws(JournalFault) {
         try requireOwn(database)
         guard try database.run("PRAGMA integrity_check(1)").first?.column("integrity_check") == .text("ok") else {
             throw .damaged("SQLite's integrity check failed")
         }
-        // With a write-ahead log, a copy of the one file would lack the newest payments. Keeping the rollback
-        // journal's size spares the file system two updates of its metadata in each commit.
-        try database.execute(
-            script: "PRAGMA journal_mode = PERSIST; PRAGMA journal_size_limit = 1048576; PRAGMA synchronous = FULL")
-        try JournalMigration.run(on: database)
     }
 }

@@ -32,7 +32,9 @@ final class SQLiteStore: JournalStore {
     let mark: JournalMark? = nil
     var reachesGateway = true
     private let folder: JournalFolder?
-    private var database: SQLiteDatabase?
+    /// nil until it has been opened, and for a journal in memory.
+    private(set) var file: JournalFile?
+    private var memory: SQLiteDatabase?
 
     /// - Parameter folder: nil for a journal in memory.
     init(in folder: JournalFolder?) {
@@ -40,25 +42,38 @@ final class SQLiteStore: JournalStore {
     }
 
     func transaction<Value>(writes: Bool, _ work: (Records) throws -> Value) throws -> Value {
+        guard let folder else {
+            let database = try memory ?? Self.emptyDatabase()
+            memory = database
+            return try database.transaction(writes: writes) { try work(Records(database: database)) }
+        }
         // Each time, because a move doesn't notice a signer that hasn't sent anything yet.
-        try folder?.requireNotMoved()
-        let database = try database ?? open()
-        self.database = database
-        return try database.transaction(writes: writes) { try work(Records(database: database)) }
+        try folder.requireNotMoved()
+        let file = try file ?? Self.open(folder)
+        self.file = file
+        return try file.transaction(writes: writes) { try work(Records(database: file.database)) }
     }
 
     /// A full journal can still change a row, so this writes new pages.
     func check(afterFault: Bool) throws {
-        guard afterFault || database == nil else { return }
-        for sql in afterFault ? JournalSchema.testOfRoom : ["SELECT 1"] {
+        guard afterFault else {
+            if file == nil, memory == nil { try transaction(writes: false) { _ in } }
+            return
+        }
+        try file?.checkpoint()
+        for sql in JournalSchema.testOfRoom {
             try transaction(writes: true) { _ = try $0.database.run(sql) }
         }
     }
 
-    private func open() throws(JournalFault) -> SQLiteDatabase {
-        try folder?.createFileIfMissing()
-        let database = try SQLiteDatabase(folder?.file)
-        try folder == nil ? JournalSchema.create(in: database) : JournalSchema.prepareToSend(database)
+    private static func open(_ folder: JournalFolder) throws(JournalFault) -> JournalFile {
+        try folder.createFileIfMissing()
+        return try JournalFile(in: folder)
+    }
+
+    private static func emptyDatabase() throws(JournalFault) -> SQLiteDatabase {
+        let database = try SQLiteDatabase(nil)
+        try JournalSchema.create(in: database)
         return database
     }
 }

@@ -2,10 +2,11 @@
 // Copyright (c) the renclave authors
 
 import CSQLite
+import TextFormats
 
 /// One connection to SQLite, for one thread at a time. All pointers belong to it, and end with it.
 @safe final class SQLiteDatabase: Database {
-    private static let busyMilliseconds: CInt = 30_000
+    static let busyMilliseconds: CInt = 30_000
 
     var lastPaymentNumber: Int64?
     private let handle: OpaquePointer
@@ -16,11 +17,21 @@ import CSQLite
     /// Never creates a file.
     ///
     /// - Parameter path: nil for a database in memory.
-    init(_ path: String?) throws(JournalFault) {
-        var opened: OpaquePointer?
+    convenience init(_ path: String?) throws(JournalFault) {
         // SQLite reads a name that begins with "file:" as a URL.
         let name = path.map { $0.hasPrefix("/") ? $0 : "./\($0)" } ?? ":memory:"
-        let code = unsafe sqlite3_open_v2(name, &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nil)
+        try self.init(name: name, flags: SQLITE_OPEN_READWRITE)
+    }
+
+    /// Reads the file alone, and takes no lock, so the caller must keep writers away.
+    convenience init(withoutLog path: String) throws(JournalFault) {
+        let escaped = path.utf8.map { "%\(Hex.encode([$0]))" }.joined()
+        try self.init(name: "file:\(escaped)?immutable=1", flags: SQLITE_OPEN_READONLY | SQLITE_OPEN_URI)
+    }
+
+    private init(name: String, flags: CInt) throws(JournalFault) {
+        var opened: OpaquePointer?
+        let code = unsafe sqlite3_open_v2(name, &opened, flags | SQLITE_OPEN_NOMUTEX, nil)
         guard code == SQLITE_OK, let opened = unsafe opened else {
             unsafe sqlite3_close(opened)
             throw JournalFault(code: code)
@@ -47,6 +58,24 @@ import CSQLite
         guard code == SQLITE_DONE else { throw JournalFault(code: code) }
         return copy
     }
+
+    /// Whether the file's header says that it has a write-ahead log. Asking doesn't open that log.
+    func expectsLog() throws(JournalFault) -> Bool {
+        var version: UInt8 = 0
+        try check(unsafe renclave_read_file_version(handle, &version))
+        return version == 2
+    }
+
+    /// Copies the write-ahead log into the file, and empties it. It waits for no reader, but leaves what that needs.
+    func checkpoint() throws(JournalFault) {
+        unsafe sqlite3_busy_timeout(handle, 0)
+        let code = unsafe sqlite3_wal_checkpoint_v2(handle, "main", SQLITE_CHECKPOINT_TRUNCATE, nil, nil)
+        unsafe sqlite3_busy_timeout(handle, Self.busyMilliseconds)
+        if code != SQLITE_BUSY { try check(code) }
+    }
+
+    /// For a wait on another process, which takes real time.
+    static func pauseForOneMillisecond() { _ = sqlite3_sleep(1) }
 
     func execute(script: String) throws(JournalFault) {
         try check(unsafe sqlite3_exec(handle, script, nil, nil, nil))
