@@ -24,7 +24,7 @@ MODULES = {each.name for each in PAYMENTS.iterdir() if any(each.rglob("*.swift")
 PAYMENTS_PER_SEED = 200
 # A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
 SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500, "passing": 20,
-                  "stops": 50}
+                  "stops": 50, "overlap": 200}
 
 MAIN = """
 import Chains
@@ -62,6 +62,7 @@ extension SolanaNode {
                     try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
                 case "passing": try await Simulation<SimulatedEVM>(seed: seed).runWithPassingConditions()
                 case "stops": try await StopStory<SimulatedEVM>(seed: seed).run()
+                case "overlap": try await OverlapStory<SimulatedEVM>(seed: seed).run()
                 case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
                 case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
                 case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
@@ -92,8 +93,9 @@ FAULTS = {
     "the journal drops an attempt without a signature": (
         "PaymentChanges", "payment.attempts.enumerated()",
         "payment.attempts.filter { $0.id != nil }.enumerated()"),
-    "twelve blocks count as final": ("EVMSurvey", "finalized.number", "view.head - 11"),
-    "a block count stands in while a node has no finalized block": ("EVMSurvey", "!request.hasFinalizedTag", "true"),
+    "twelve blocks count as final": ("EVMSurvey+Calls", "finalized.number", "view.head - 11"),
+    "a block count stands in while a node has no finalized block": (
+        "EVMSurvey+Calls", "!request.hasFinalizedTag", "true"),
     "a receipt becomes final without its block's hash": (
         "EVMFamily+Outcomes", "survey.blockHashes[receipt.block] == receipt.blockHash", "true"),
     "a token is paid without a Transfer event": ("TokenEvidence", "wanted.amount != .zero", "false"),
@@ -135,6 +137,11 @@ FAULTS_IN_STOPS = {
     "a cancellation is reported before the audit log has it": ("PaymentState", "!awaitsLog", "true"),
     "a budget can pay a held or corrected ID": ("Stops", "[.hold, .correct, .cancel].contains($0.kind)", "false"),
 }
+FAULTS_IN_OVERLAP = {
+    "a payment that was cancelled during its signature is broadcast": (
+        "Engine+Signing", "book[signing.key]?.isStopped == true", "false"),
+    "an early nonce is sent again after its cancellation": ("Engine+Watching", "!isStopped(in: item.slot)", "true"),
+}
 # By the name of the test in SimulationTests.swift or FollowerTests.swift whose script must catch them.
 FAULTS_IN_SCRIPTS = {
     "restoredBackup": {
@@ -164,7 +171,8 @@ FAULTS_IN_SCRIPTS = {
         "the bookmark forgets a gap": ("LogComparison", "bookmark.gaps + reading.gaps", "reading.gaps")},
 }
 STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS,
-           "passing": FAULTS_IN_PASSING_CONDITIONS, "stops": FAULTS_IN_STOPS, **FAULTS_IN_SCRIPTS}
+           "passing": FAULTS_IN_PASSING_CONDITIONS, "stops": FAULTS_IN_STOPS, "overlap": FAULTS_IN_OVERLAP,
+           **FAULTS_IN_SCRIPTS}
 PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault, change in faults.items()]
 
 
@@ -227,6 +235,10 @@ def test_no_rejected_id_is_mined_without_new_approvals(program):
 
 def test_what_a_person_stops_stays_stopped(program):
     assert violation(program, 0, 500, chain="stops") == ""
+
+
+def test_overlapping_broadcasts_respect_freezes_and_cancellations(program):
+    assert violation(program, 0, 500, chain="overlap") == ""
 
 
 def test_no_passing_condition_holds_a_payment(program):

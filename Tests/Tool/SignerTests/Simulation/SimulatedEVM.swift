@@ -181,6 +181,12 @@ extension SimulatedNode: EVMNode {
         guard transaction.nonce >= chain.head.count else { throw Self.nonceTooLow }
         guard transaction.tip >= chain.tip.least else { throw Self.lowTip }
         guard chain.pool[transaction.nonce]?.id != transaction.id else { throw Self.known }
+        if let refusal = faults.gapRefusal, transaction.nonce > chain.head.count,
+            chain.pool[transaction.nonce - 1] == nil
+        {
+            refusedForGap = signed.id
+            throw Self.error(refusal)
+        }
         guard chain.hasFunds(for: transaction) else { throw Self.noFunds }
         if let pooled = chain.pool[transaction.nonce] {
             guard transaction.price * 10 >= pooled.price * 11 else { throw Self.underpriced }

@@ -39,6 +39,8 @@ final class SimulatedNode {
         var staleFunds: (slot: Int64, lamports: UInt64)?
         /// An EVM node refuses every transaction with this message.
         var refusal: String?
+        /// The same for a nonce that arrives before a lower one.
+        var gapRefusal: String?
     }
 
     static let limited = error("Too many requests", isLimited: true)
@@ -49,6 +51,8 @@ final class SimulatedNode {
     var isTagKnown = false
     /// Runs before each call, so that the chain can move between two calls of one survey.
     var beforeCall: () -> Void = {}
+    /// The last transaction that has met ``Faults/gapRefusal``.
+    var refusedForGap: TransactionID?
     private(set) var callCount = 0
     let chain: SimulatedChain
     /// nil for a node without a plan.

@@ -93,12 +93,12 @@ final class SimulatedSigner<World: SimulatedWorld> {
     }
 
     /// With what the journal knows of its ID and its list.
-    func request(for order: Order<Family>) throws -> EngineRequest<Family> {
+    func request(for order: Order<Family>, following: [Order<Family>] = []) throws -> EngineRequest<Family> {
         var order = order
         let id = order.id ?? ""
         order.review = try records.completing(
             order.review, of: PaymentID(id), inList: order.summary.list, caller: settings.caller, payer: payer)
-        return .pay(order, earlier: try payment(withID: id), .init())
+        return .pay(order, earlier: try payment(withID: id), .init(following: following))
     }
 
     func decisions(on ids: [PaymentID]) throws -> [LoggedDecision<Family>] {

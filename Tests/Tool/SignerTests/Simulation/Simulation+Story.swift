@@ -64,6 +64,11 @@ extension Simulation {
             requested = min(requested + dice.number(0...3), Invoices<World>.usualCount)
             try await passTick(tick, requesting: requested, isCalm: false)
         }
+        try await settle()
+    }
+
+    /// Ends all faults. The client then repeats its list until each payment is final.
+    func settle() async throws {
         endFaults()
         for tick in 0..<Self.mostCalmTicks {
             try await passTick(tick, requesting: invoices.ids.count, isCalm: true)
@@ -233,7 +238,10 @@ extension Simulation {
             isHalted = dice.chance(8)
         }
         if World.name == SimulatedSolana.name { faults.hole = nextHole() }
+        if dice.chance(10) { faults.gapRefusal = dice.chance(50) ? "nonce too high" : "invalid sequence" }
         node.faults = faults
+        wire.isSlow = dice.chance(30)
+        wire.losses = dice.chance(20) ? 3 : 0
         gateway.keeps = dice.chance(30) ? 6 : 0
         gateway.logState = dice.chance(70) ? .complete : dice.chance(70) ? .hidden : .unreachable
         if dice.chance(10) { gateway.restart() }
@@ -271,6 +279,8 @@ extension Simulation {
 
     private func endFaults() {
         node.faults = SimulatedNode.Faults()
+        wire.isSlow = false
+        wire.losses = 0
         gateway.keeps = 0
         gateway.logState = .complete
         gateway.isLocked = false

@@ -62,6 +62,7 @@ final class Simulation<World: SimulatedWorld> {
     let chain: SimulatedChain
     let gateway: SimulatedGateway<World>
     let node: SimulatedNode
+    var wire: SimulatedWire
     let signer: SimulatedSigner<World>
     let invoices = Invoices<World>()
     var now = Moment(milliseconds: 1_800_000_000_000)
@@ -90,6 +91,10 @@ final class Simulation<World: SimulatedWorld> {
     var inFlight: Set<String> = []
     /// How often each fault and each state has occurred.
     var seen: [String: Int] = [:]
+    /// For a story's own checks, once the step that wants the action is committed.
+    var beforeAction: (EngineAction<Family>) throws -> Void = { _ in }
+    /// For a story whose client and faults don't wait for the next tick.
+    var afterMessage: () throws -> Void = {}
     /// Sums up all that has happened, in its order.
     private(set) var trace: UInt64 = 0
     private var messages: [(due: Int64, generation: Int, message: Message)] = []
@@ -104,6 +109,7 @@ final class Simulation<World: SimulatedWorld> {
         dice = Dice(seed: seed)
         gateway = other?.gateway ?? SimulatedGateway(chain, dice: Dice(seed: seed ^ 0x6A7E))
         node = SimulatedNode(chain, dice: Dice(seed: seed ^ 0x0DE))
+        wire = SimulatedWire(dice: Dice(seed: seed ^ 0x817E))
         signer = try SimulatedSigner()
     }
 
@@ -132,7 +138,10 @@ final class Simulation<World: SimulatedWorld> {
     }
 
     /// For a jump of the clock while the signer is down.
-    func forgetMessages() { messages = [] }
+    func forgetMessages() {
+        messages = []
+        wire.underWay = []
+    }
 
     func request(_ request: EngineRequest<Family>, for name: String) throws {
         guard signer.engine != nil, inFlight.insert(name).inserted else { return }
@@ -166,6 +175,7 @@ final class Simulation<World: SimulatedWorld> {
     }
 
     private func begin(_ action: EngineAction<Family>) throws {
+        try beforeAction(action)
         switch action {
         case .reply(let call, let result, _):
             guard let name = calls.removeValue(forKey: call) else { return }
@@ -182,10 +192,21 @@ final class Simulation<World: SimulatedWorld> {
             if gateway.admits(order) { try checkScreening(of: order) }
             // The request has left, so a crash no longer stops the signature.
             post(.event(gateway.answer(to: order, orders: invoices.orders, at: now)))
-        case .rebroadcast where frozenSince.map({ now.hasReached($0.adding(.seconds(4))) }) == true:
-            throw Violation(description: "a transaction was broadcast during a freeze")
+        case .broadcast(let first):
+            try requireNoFreeze()
+            wire.underWay.append(first.signed.id)
+            post(.action(action), delay: wire.delay())
+        case .rebroadcast:
+            try requireNoFreeze()
+            post(.action(action))
         default: post(.action(action))
         }
+    }
+
+    /// The gateway's last word can be a few seconds old.
+    private func requireNoFreeze() throws {
+        guard let frozenSince, now.hasReached(frozenSince.adding(.seconds(4))) else { return }
+        throw Violation(description: "a transaction was broadcast during a freeze")
     }
 
     private func post(_ message: Message, calls: Int = 0, delay: Int64 = 0) {
@@ -209,7 +230,7 @@ final class Simulation<World: SimulatedWorld> {
             }
         case .dryRun(let order): return .dryRunEnded(gateway.dryRun(order, at: now))
         case .broadcast(let broadcast):
-            return .broadcastEnded(broadcast.signed.id, await World.send(broadcast, to: node))
+            return .broadcastEnded(broadcast.signed.id, await arrive(broadcast))
         case .rebroadcast(let broadcast):
             return .rebroadcastEnded(await World.send(broadcast, to: node))
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
@@ -221,6 +242,18 @@ final class Simulation<World: SimulatedWorld> {
         case .judgeRecipient: return .recipientJudged(.success(nil))
         case .reply, .notify, .sign, .screen: return nil
         }
+    }
+
+    private func arrive(_ first: Broadcast<Family>) async -> BroadcastReply {
+        if wire.arrive(first.signed.id) { seen["overtaken", default: 0] += 1 }
+        guard !wire.loses() else {
+            seen["lost broadcast", default: 0] += 1
+            return SimulatedWire.timeout
+        }
+        let reply = await World.send(first, to: node)
+        guard wire.loses() else { return reply }
+        seen["lost reply", default: 0] += 1
+        return SimulatedWire.timeout
     }
 
     /// Lets one tick of time pass.
@@ -236,11 +269,13 @@ final class Simulation<World: SimulatedWorld> {
                 node.setClock(to: now)
                 let event = try await perform(action, isCurrent: next.generation == signer.generation)
                 if let event, next.generation == signer.generation {
-                    post(.event(event), calls: node.callCount - before)
+                    let delay: Int64 = if case .broadcastEnded = event { wire.delay() } else { 0 }
+                    post(.event(event), calls: node.callCount - before, delay: delay)
                 }
             case .event(let event): if next.generation == signer.generation { try deliver(event) }
             }
             try checkChain()
+            try afterMessage()
         }
         now = end
         try deliver(.tick)

@@ -9,7 +9,7 @@ import Testing
 struct PaymentSimulationTests {
     private static let everywhere: Set = [
         "crash", "reorg", "freeze", "lost disk", "recovery", "waiting", "rejected", "sent", "stuck", "mined", "failed",
-        "cancelled", "address in use",
+        "cancelled", "address in use", "overtaken", "lost broadcast",
     ]
 
     @Test("no id is mined twice, no final state is false, and every payment settles")
