@@ -16,6 +16,7 @@ extension EVMFamily {
     package func build(
         _ goal: Goal<Self>, from quote: EVMQuote, in book: Book<Self>, at now: Moment
     ) throws(SignerError) -> Draft<Self>? {
+        let quote = addingFinalTransactions(to: quote)
         switch goal {
         case .pay(let order, let earlier, let age):
             let counts = newestReading ?? quote.reading

@@ -107,6 +107,7 @@ extension EVMFamily {
         var findings = findingsOfMinedSlots(survey, view, book, now)
         findings += findingsOfLookups(survey, view, book, now)
         recountMined(after: findings, in: book)
+        rememberFinal(among: findings, in: book, at: now)
         findings += findingsOfFreedSlots(view, book, now)
         if survey.failure == nil {
             let hasLooseEnds = !findings.isEmpty || !absences.isEmpty || survey.isPartial

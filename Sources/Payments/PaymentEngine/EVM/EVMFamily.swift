@@ -63,6 +63,8 @@ package struct EVMFamily: ChainFamily {
     var shorterSince: Moment?
     /// Since when every survey has shown an unexplained nonce as unused.
     var unusedSince: [Slot: Moment] = [:]
+    /// The lowest nonce first.
+    var recentlyFinal: [(slot: Slot, transaction: EVMTransaction, seen: Moment)] = []
     /// The one that was requested last.
     private(set) var newestReading: AccountReading?
     /// The time of the reading that a quote has been asked to renew.
@@ -95,6 +97,7 @@ package struct EVMFamily: ChainFamily {
         lastSurvey = nil
         shorterSince = nil
         unusedSince = [:]
+        recentlyFinal = []
         newestReading = nil
     }
 
@@ -204,8 +207,9 @@ package struct EVMFamily: ChainFamily {
     /// A wallet that is short may have been funded since. A template has no fee yet, so the previous payment stands in.
     private func seemsShort(for template: EthereumTransaction, at nonce: Slot, in book: Book<Self>) -> Bool {
         guard let newestReading else { return false }
+        let quote = addingFinalTransactions(to: EVMQuote(reading: newestReading))
         return ([EVMTransaction(template)] + book.newestTransactions(in: nonce - 1..<nonce)).contains {
-            (try? requireFunds(for: $0, at: nonce, EVMQuote(reading: newestReading), book)) == nil
+            (try? requireFunds(for: $0, at: nonce, quote, book)) == nil
         }
     }
 

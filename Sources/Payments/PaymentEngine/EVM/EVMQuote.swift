@@ -90,6 +90,8 @@ package struct EVMQuote: Sendable {
     package var rollupFee = Amount.zero
     /// Whether the address is a deposit's, which makes no other payments.
     package var isDeposit = false
+    /// The transactions that have become final after the reading, the lowest nonce first. The book no longer has them.
+    var finalSinceReading: [EVMTransaction] = []
 
     /// The transaction of a request, with its gas and the usual prices.
     package func sample(for request: EVMQuoteRequest) -> EthereumTransaction? {

@@ -3,6 +3,7 @@
 
 import Chains
 import Intent
+import NodeCache
 import SignerAPI
 import TextFormats
 
@@ -23,7 +24,7 @@ struct Funds {
     /// nil if the balance wasn't read, or is from after the nonce was used.
     init?(at nonce: Slot, _ quote: EVMQuote, _ book: Book<EVMFamily>) {
         guard let balance = quote.reading.balances[nil], nonce >= quote.reading.minedCount else { return nil }
-        let earlier = book.newestTransactions(in: quote.reading.minedCount..<nonce)
+        let earlier = quote.finalSinceReading + book.newestTransactions(in: quote.reading.minedCount..<nonce)
         // A pool doesn't count the transactions behind a gap.
         let behind: [Slot] = book.unmined.contains(nonce) ? book.unmined.filter { $0 > nonce } : []
         let later = behind.compactMap { book.newestTransaction(in: $0) }
@@ -85,6 +86,29 @@ struct Funds {
 // MARK: - Shortages
 
 extension EVMFamily {
+    /// Covers the time for which quotes share a reading, and the lag of a node that the signer still pays through.
+    private static let oldestReading = Duration.seconds(60)
+
+    /// Where finality takes only seconds, a transaction can leave the book before the next reading of the balances.
+    mutating func rememberFinal(among findings: [Finding], in book: Book<Self>, at now: Moment) {
+        recentlyFinal.removeAll { now.hasReached($0.seen.adding(Self.oldestReading)) }
+        for finding in findings {
+            guard case .final = finding.status, let transaction = book.newestTransaction(in: finding.slot) else {
+                continue
+            }
+            let before = recentlyFinal.lastIndex { $0.slot < finding.slot }
+            let entry = (slot: finding.slot, transaction: transaction, seen: now)
+            recentlyFinal.insert(entry, at: before.map { $0 + 1 } ?? 0)
+        }
+    }
+
+    func addingFinalTransactions(to quote: EVMQuote) -> EVMQuote {
+        let older = recentlyFinal.lastIndex { $0.slot < quote.reading.minedCount }
+        var completed = quote
+        completed.finalSinceReading = recentlyFinal.dropFirst(older.map { $0 + 1 } ?? 0).map { $0.transaction }
+        return completed
+    }
+
     /// Counts the payments that were not mined yet in the block of the balances.
     ///
     /// - Parameter lowest: the lowest prices, if the signer may choose others once the earlier payments are mined.

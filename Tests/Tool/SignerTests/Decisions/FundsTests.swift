@@ -65,6 +65,24 @@ struct FundsTests {
         try await mineAll([1, 2], by: signer)
     }
 
+    @Test("payments that become final while a list shares one balance still count against it")
+    func finalDuringBurst() async throws {
+        // Each needs 3 gwei for its gas until it's mined, and then costs 2.
+        let signer = try await wallet(having: 40 * Self.coinGas * gwei)
+        let amounts: [UInt64] = (0..<19).map { 3 * $0 + 1 }
+        for amount in amounts.prefix(12) { try await signer.order("row \(amount)", of: amount) }
+        signer.finality = 0
+        signer.mine()
+        // The survey comes before the reading is a second old.
+        signer.node.forgetSigner()
+        try signer.deliver(.request(0, .survey))
+        try await signer.run()
+        try #require(signer.paid.count == 12 && signer.engine?.book.hasWatchedSlots == false)
+        for amount in amounts.dropFirst(12) { try await signer.order("row \(amount)", of: amount) }
+        #expect(signer.pooled.count == 5 && signer.gateway.signed.count == 17)
+        try await mineAll(amounts, by: signer)
+    }
+
     @Test("a list is paid from exactly what it costs at today's price")
     func exactFunds() async throws {
         let signer = try await wallet(having: 3 * Self.coinGas * 2 * gwei + 7)
