@@ -8,6 +8,7 @@ import shutil
 import sqlite3
 
 import pytest
+from instances import ROOT
 from payer import FUNDS
 
 
@@ -129,3 +130,13 @@ def test_a_signer_that_stops_leaves_the_log_to_another_in_its_folder(payer):
     payer.pay("second", 2, **{"from": other})
     payer.stop()
     assert is_single_file(payer) and listed(payer) == ["first", "second"]
+
+
+def test_a_killed_signers_folder_of_version_40_opens_whole(payer):
+    """Its second payment is only in the log."""
+    shutil.copytree(ROOT / "Tests/Vectors/files/40/signer", payer.state)
+    assert b"second" not in payer.journal.read_bytes()
+    assert payer.start().refusal("second", 2)["reason"] == "id_conflict"
+    payer.pay("third", 3)
+    payer.stop()
+    assert is_single_file(payer) and listed(payer) == ["first", "second", "third"]
