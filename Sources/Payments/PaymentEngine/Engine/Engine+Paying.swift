@@ -26,7 +26,12 @@ extension Engine {
         // A client repeats a payment after it has funded the wallet, for example.
         if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
         if let earlier { noteRepeat(of: earlier, by: order) }
-        if let earlier, let result = result(ofRepeating: earlier, with: order) { return reply(result, to: call) }
+        if let earlier, let result = result(ofRepeating: earlier, with: order) {
+            // After a list's last reply, a command's signer may stop.
+            let isLastRow = order.terms.summary.list != nil && retry.following.isEmpty
+            guard isLastRow, firstBroadcasts.count > 0 else { return reply(result, to: call) }
+            return firstBroadcasts.hold(result, for: call)
+        }
         enqueue(.pay(order, retry), from: call)
         // A quote takes time, so that of a plain new payment is fetched while earlier jobs run.
         let isPlain =

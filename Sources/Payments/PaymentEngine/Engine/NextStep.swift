@@ -259,9 +259,17 @@ extension Engine {
         // A client that numbers its transactions also decides how many are unmined.
         guard variant.signerChoosesSlot else { return false }
         guard variant.signerContinues else { return book.unmined.count >= settings.mostUnmined && !hasRoom }
-        let wouldOvertakeBacklog = variant.isFromClient && isStarted && schedule.hasBacklog(ofList: list)
         let lacksRoom = list == nil ? room() == .full : !hasRoom
-        return lacksRoom || wouldOvertakeBacklog
+        guard !lacksRoom, variant.isFromClient, isStarted else { return lacksRoom }
+        return schedule.hasBacklog(ofList: list) || wouldOvertakeQueuedRow(order.terms)
+    }
+
+    /// The last row of a list's backlog gets its job behind those that the client has sent since.
+    private func wouldOvertakeQueuedRow(_ order: Order<Family>) -> Bool {
+        guard let list = order.summary.list, let own = jobs.dropFirst().first(where: { $0.isEnginesOwn }),
+            let id = own.order?.terms.id, id != order.id, let row = book.payment(withID: id)
+        else { return false }
+        return row.summary.list == list && row.refusal?.reason == SignerError.queued.reason
     }
 }
 

@@ -35,6 +35,32 @@ struct PipelineTests {
         #expect(signer.hasReply(to: last) && signer.pooled.count == 32)
     }
 
+    @Test("a last row that is already signed gets its reply only after all broadcasts")
+    func repeatedLastRow() async throws {
+        let signer = try await signerInList()
+        signer.holdsBroadcasts = true
+        try await signer.send(rows: 31...32)
+        let last = try signer.begin(signer.row(30))
+        try await signer.run()
+        #expect(!signer.hasReply(to: last))
+        try await signer.releaseBroadcasts()
+        #expect(signer.hasReply(to: last) && signer.pooled.count == 32)
+    }
+
+    @Test("a row that arrives while its list's queue runs empty stays behind the last queued one")
+    func endOfQueue() async throws {
+        let signer = try await EVMSigner()
+        signer.settings.mostUnmined = 16
+        try await signer.restart()
+        try await signer.send(rows: 1...16, of: 17)
+        try await signer.beginSlowSurvey()
+        signer.mine()
+        try await signer.endSlowSurvey()
+        try await signer.send(rows: 17...17, of: 17)
+        for _ in 1...2 { try await signer.settle() }
+        #expect(signer.paid == Array(1...17))
+    }
+
     @Test("a payment without an ID waits for earlier broadcasts, and nothing is signed during its own")
     func withoutID() async throws {
         let signer = try await signerInList()
