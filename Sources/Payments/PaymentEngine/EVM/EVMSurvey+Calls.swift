@@ -124,7 +124,7 @@ extension EVMNode {
     ) async throws(SignerError) {
         if let confirmations = request.confirmations {
             view.lastFinalBlock = view.head + 1 - confirmations
-        } else if let finalized = try await finalizedHeader(atHead: view.head, youngerThan: ages.finality) {
+        } else if let finalized = try await finalizedHeader(for: request, atHead: view.head, ages) {
             view.lastFinalBlock = finalized.number
             view.isFinalizedByNode = true
         } else if !request.hasFinalizedTag {
@@ -132,12 +132,20 @@ extension EVMNode {
         }
     }
 
+    /// One node behind a balancer can lack the block. So confirmations never replace it on another address's word.
     private func finalizedHeader(
-        atHead head: Int64, youngerThan age: Duration
+        for request: EVMSurveyRequest, atHead head: Int64, _ ages: SurveyAges
     ) async throws(SignerError) -> BlockHeader? {
-        try await shared.read(.finalizedHeader(atHead: head), youngerThan: age) {
-            () throws(SignerError) -> BlockHeader? in try await header(of: .finalized)
+        var hasAsked = false
+        let found: BlockHeader? = try await shared.read(.finalizedHeader(atHead: head), youngerThan: ages.finality) {
+            () throws(SignerError) -> BlockHeader? in
+            hasAsked = true
+            return try await header(of: .finalized)
         }
+        guard found == nil, !hasAsked, !request.hasFinalizedTag else { return found }
+        let lastConfirmed = head + 1 - Self.defaultConfirmations
+        if request.focus == .blocks, request.blocks.allSatisfy({ $0 > lastConfirmed }) { return nil }
+        return try await header(of: .finalized)
     }
 
     /// Reads each block that has become final, and the newest ones until one is unchanged.

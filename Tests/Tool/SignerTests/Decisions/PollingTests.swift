@@ -137,6 +137,20 @@ struct PollingTests {
         #expect(node.callCount == 3)
     }
 
+    @Test("confirmations don't replace finality because a lagging node has told another address of no finalized block")
+    func missingFinality() async throws {
+        let node = SimulatedNode(SimulatedChain(), dice: Dice(seed: 0))
+        for _ in 1...13 { node.chain.mine(atMost: 0) }
+        node.setClock(to: Moment(milliseconds: 0))
+        let missing: BlockHeader? = nil
+        node.shared.record(missing, as: .finalizedHeader(atHead: node.chain.head.number))
+        let request = EVMSurveyRequest(
+            address: SimulatedEVM.address, confirmations: nil, hasFinalizedTag: false, minedCount: 0,
+            isOnNewNode: false, isOfDeposit: true)
+        let survey = await node.survey(request)
+        #expect(survey.view?.isFinalizedByNode == true)
+    }
+
     @Test("on Solana, one call finds the transactions of many addresses, and each gets only its own")
     func statuses() async throws {
         let signer = try await ExpiringSigner<SimulatedSolana>()
