@@ -42,6 +42,8 @@ package struct EVMFamily: ChainFamily {
     /// The longer a list is, the less often it reads the account.
     private static let paymentsPerSecondOfLifetime = 100
     private static let mostOtherTokens = 4
+    /// More than a usual token's transfer needs. Too much only costs a nearly empty wallet another reading.
+    private static let ampleTokenGas: UInt64 = 200_000
 
     let address: EthereumAddress
     let chainID: Amount
@@ -208,7 +210,16 @@ package struct EVMFamily: ChainFamily {
     private func seemsShort(for template: EthereumTransaction, at nonce: Slot, in book: Book<Self>) -> Bool {
         guard let newestReading else { return false }
         let quote = addingFinalTransactions(to: EVMQuote(reading: newestReading))
-        return ([EVMTransaction(template)] + book.newestTransactions(in: nonce - 1..<nonce)).contains {
+        var samples = [EVMTransaction(template)]
+        if let previous = book.newestTransactions(in: nonce - 1..<nonce).last {
+            samples.append(previous)
+            if template.tokenTransfer != nil, previous.tokenTransfer == nil {
+                var priced = template.with(Prices(previous.unsigned))
+                priced.gas = Amount(Self.ampleTokenGas)
+                samples.append(EVMTransaction(priced))
+            }
+        }
+        return samples.contains {
             (try? requireFunds(for: $0, at: nonce, quote, book)) == nil
         }
     }

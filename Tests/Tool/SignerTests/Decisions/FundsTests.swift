@@ -83,6 +83,19 @@ struct FundsTests {
         try await mineAll(amounts, by: signer)
     }
 
+    @Test("a token payment behind a cheaper one isn't held up by a balance from before the wallet was funded")
+    func tokenAfterCoin() async throws {
+        let signer = try await wallet(having: 1 << 62)
+        for amount: UInt64 in [3, 1] { try await signer.order("row \(amount)", of: amount) }
+        let costs = signer.gateway.signed.map(\.highestCost)
+        // After nine more, this leaves enough for a payment of coins, but not of tokens.
+        signer.chain.coins = 2 * costs[0] + 11 * costs[1]
+        try await signer.wait(seconds: 5)
+        for amount: UInt64 in [2, 4, 5, 7, 8, 10, 11, 6, 13] { try await signer.order("row \(amount)", of: amount) }
+        signer.chain.coins = 1 << 62
+        #expect(try await signer.order("row 9", of: 9).state == .sent)
+    }
+
     @Test("a list is paid from exactly what it costs at today's price")
     func exactFunds() async throws {
         let signer = try await wallet(having: 3 * Self.coinGas * 2 * gwei + 7)
