@@ -29,6 +29,8 @@ package struct NodeView: Sendable {
         case balance(of: [UInt8], token: [UInt8])
         /// Those of the Solana transactions that many addresses are looking for.
         case statuses
+        /// Those of the EVM transactions that many deposits are looking for.
+        case receipts(inBlock: Int64)
         /// Empty for the coin.
         case gasForNewAccount(ofToken: [UInt8])
         case account([UInt8])

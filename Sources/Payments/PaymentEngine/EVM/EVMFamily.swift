@@ -151,7 +151,10 @@ package struct EVMFamily: ChainFamily {
             request.assets = [nil]
         case nil: break
         }
-        if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool {
+        mayShare = mayShare && !stored.needsConfirmation && !hasUnknownInPool
+        // A sweep requests its top-ups in groups, with pauses that end a burst.
+        request.joinsReading = mayShare && request.followsSweep && !settings.isDeposit
+        if isInBurst(at: now), mayShare {
             request.sharedReading = reading(toShareWith: request, at: now)
             if request.sharedReading == nil, !request.assets.isEmpty { request.assets += tokens(beside: request) }
         }

@@ -16,7 +16,7 @@ extension EVMNode {
             return EVMQuote(reading: reading, gasEstimate: try await gasEstimate(for: request))
         }
         let (reading, estimate) = try await both(
-            { node throws(SignerError) -> AccountReading in try await node.newReading(for: request) },
+            { node throws(SignerError) -> AccountReading in try await node.accountReading(for: request) },
             { node throws(SignerError) -> Gas.Estimate? in try await node.gasEstimate(for: request) })
         return EVMQuote(reading: reading, gasEstimate: estimate)
     }
@@ -127,6 +127,21 @@ extension EVMNode {
             () throws(SignerError) -> BlockHeader? in try await header(of: .number(0))
         }
         return first?.hash
+    }
+
+    private func accountReading(for request: EVMQuoteRequest) async throws(SignerError) -> AccountReading {
+        // Quotes that can't use each other's readings must not wait for each other.
+        guard request.joinsReading, request.needsPrices, request.assets == [nil], request.pricing?.type != 3 else {
+            return try await newReading(for: request)
+        }
+        let serves = { (known: AccountReading) -> Bool in
+            var rest = request
+            if known.genesis != nil { rest.wantsGenesis = false }
+            return known.serves(rest)
+        }
+        return try await shared.read(.account(request.address.bytes), youngerThan: .sameSurvey, where: serves) {
+            () throws(SignerError) -> AccountReading in try await newReading(for: request)
+        }
     }
 
     private func newReading(for request: EVMQuoteRequest) async throws(SignerError) -> AccountReading {

@@ -43,6 +43,8 @@ package struct EVMQuoteRequest: Sendable {
     var isOfIdleDeposit = false
     /// Whether a sweep may have just read its estimate and balances.
     var followsSweep = false
+    /// Whether it may use the reading of a quote that is fetched beside it.
+    var joinsReading = false
 
     mutating func price(_ transfer: EVMTransfer) {
         pricing = transfer.template

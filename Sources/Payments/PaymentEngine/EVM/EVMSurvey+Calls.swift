@@ -28,6 +28,8 @@ private struct SurveyAges {
     }
 }
 
+private typealias HeaderResult = Result<BlockHeader?, SignerError>
+
 extension EVMNode {
     /// On a chain without `finalized`, as in earlier releases.
     private static var defaultConfirmations: Int64 { 12 }
@@ -38,7 +40,9 @@ extension EVMNode {
 
     /// A failed call ends the survey, which keeps what it has found until then.
     package func survey(_ request: EVMSurveyRequest) async -> EVMSurvey {
-        let isInCrowd = shared.beginSurvey(of: request.address.bytes)
+        var sought: [TransactionID] = []
+        if case .receipt(let id, _) = request.focus { sought = [id] }
+        let isInCrowd = shared.beginSurvey(of: request.address.bytes, lookingFor: sought)
         let found = await examine(request, SurveyAges(for: request, isInCrowd: isInCrowd))
         guard request.focus == .blocks, found.view != nil, let newest = request.blocks.last,
             found.blockHashes[newest] != request.expectedHashes[newest]
@@ -63,7 +67,8 @@ extension EVMNode {
             }
             guard head != request.unchangedHead else { return survey }
             var known: [TransactionID: NodeReceipt] = [:]
-            var view = ChainView(head: head, count: try await minedCount(request, addingReceiptTo: &known))
+            let mined = try await minedCount(request, atHead: head, addingReceiptTo: &known)
+            var view = ChainView(head: head, count: mined)
             if request.isOnNewNode { view.pendingCount = try await count(of: request.address, at: .pending) }
             if request.isOnNewNode || view.count < request.minedCount {
                 view.genesis = try await header(of: .number(0))?.hash
@@ -80,12 +85,16 @@ extension EVMNode {
     }
 
     private func minedCount(
-        _ request: EVMSurveyRequest, addingReceiptTo known: inout [TransactionID: NodeReceipt]
+        _ request: EVMSurveyRequest, atHead head: Int64, addingReceiptTo known: inout [TransactionID: NodeReceipt]
     ) async throws(SignerError) -> Int64 {
         switch request.focus {
         case .everything, .count: break
         case .blocks: return request.minedCount
         case .receipt(let id, let slot):
+            if let found = await sharedReceipt(of: id, inBlock: head) {
+                known[id] = found
+                return slot + 1
+            }
             do throws(SignerError) {
                 guard let found = try await receipt(of: id) else { return slot }
                 known[id] = found
@@ -96,6 +105,20 @@ extension EVMNode {
             }
         }
         return try await count(of: request.address, at: .latest)
+    }
+
+    /// One call serves all deposits that wait for a block. nil proves nothing, so the deposit then asks by itself.
+    private func sharedReceipt(of id: TransactionID, inBlock number: Int64) async -> NodeReceipt? {
+        let fact = NodeView.Fact.receipts(inBlock: number)
+        var found: [NodeReceipt]? = shared.known(fact, youngerThan: .seconds(2))
+        if found == nil {
+            let ids = Set(shared.soughtIDs)
+            guard ids.count > Self.fewestForWholeBlock else { return nil }
+            found = try? await shared.read(fact, youngerThan: .seconds(2)) {
+                () throws(SignerError) -> [NodeReceipt] in await receipts(inBlock: number, among: ids)
+            }
+        }
+        return found?.first { $0.id == id }
     }
 
     /// Another address's header is used only if it confirms the receipt, so no reorg is ever concluded from an old one.
@@ -206,12 +229,36 @@ extension EVMNode {
         }
         if let failure { throw failure }
         var asked: Set<Int64> = []
+        var unread: [Receipt] = []
         for receipt in survey.lookups.compactMap(\.receipt) where receipt.block <= view.lastFinalBlock ?? -1 {
-            guard survey.blockHashes[receipt.block] == nil, asked.insert(receipt.block).inserted else { continue }
-            let header = try await sharedHeader(
-                at: receipt.block, expecting: receipt.blockHash, isFinal: true, youngerThan: ages.blocks)
-            survey.record(header, at: receipt.block)
+            if survey.blockHashes[receipt.block] == nil, asked.insert(receipt.block).inserted { unread.append(receipt) }
         }
+        for start in stride(from: 0, to: unread.count, by: Self.receiptsAtOnce) {
+            let page = Array(unread[start...].prefix(Self.receiptsAtOnce))
+            let results = try await finalHeaders(of: page, youngerThan: ages.blocks)
+            for (receipt, result) in zip(page, results) { survey.record(try result.get(), at: receipt.block) }
+        }
+    }
+
+    /// Asks for all at once. Each has its own result, so that a failure loses none of those before it.
+    private func finalHeaders(
+        of receipts: [Receipt], youngerThan age: Duration
+    ) async throws(SignerError) -> [HeaderResult] {
+        guard receipts.count > 1 else {
+            guard let receipt = receipts.first else { return [] }
+            do throws(SignerError) {
+                let header = try await sharedHeader(
+                    at: receipt.block, expecting: receipt.blockHash, isFinal: true, youngerThan: age)
+                return [.success(header)]
+            } catch {
+                return [.failure(error)]
+            }
+        }
+        let (lower, upper) = (Array(receipts.prefix(receipts.count / 2)), Array(receipts.dropFirst(receipts.count / 2)))
+        let (first, second) = try await both(
+            { node throws(SignerError) -> [HeaderResult] in try await node.finalHeaders(of: lower, youngerThan: age) },
+            { node throws(SignerError) -> [HeaderResult] in try await node.finalHeaders(of: upper, youngerThan: age) })
+        return first + second
     }
 
     private func findReceipts(
