@@ -42,20 +42,25 @@ extension NodeProbe {
 
     private func readEVMState() async {
         let bytes = Self.address(bytes: 20)
-        await read("eth_getTransactionCount") { try await node.count(of: EthereumAddress(bytes), at: .pending) }
-        await read("eth_getBalance") { try await node.balance(of: EthereumAddress(bytes), at: .latest) }
-        await read("eth_getCode") { try await node.hasCode(EthereumAddress(bytes), at: .latest) }
-        await read("eth_call") { try await node.number(calling: bytes, data: [], from: bytes, at: .latest) != nil }
-        await read("eth_gasPrice") { try await node.gasPrice() }
-        await read("eth_maxPriorityFeePerGas") { try await node.suggestedTip(over: .zero) }
-        await read("eth_estimateGas") { () -> Amount? in
-            do {
-                return try await node.number(
-                    "eth_estimateGas", .object([("from", .data(bytes)), ("to", .data(bytes))]), bits: 48)
-            } catch let error as SignerError where error.isOfNode && error.lacksFunds {
-                return Amount.zero
-            }
-        }
+        await readTogether([
+            Trial("eth_getTransactionCount") { try await $0.count(of: EthereumAddress(bytes), at: .pending) },
+            Trial("eth_getBalance") { try await $0.balance(of: EthereumAddress(bytes), at: .latest) },
+            Trial("eth_getCode") { try await $0.hasCode(EthereumAddress(bytes), at: .latest) },
+            Trial("eth_call") { node in
+                _ = try await node.number(calling: bytes, data: [], from: bytes, at: .latest)
+                return true
+            },
+            Trial("eth_gasPrice") { try await $0.gasPrice() },
+            Trial("eth_maxPriorityFeePerGas") { try await $0.suggestedTip(over: Amount.zero) },
+            Trial("eth_estimateGas") { node in
+                do {
+                    return try await node.number(
+                        "eth_estimateGas", .object([("from", .data(bytes)), ("to", .data(bytes))]), bits: 48)
+                } catch let error as SignerError where error.isOfNode && error.lacksFunds {
+                    return Amount.zero
+                }
+            },
+        ])
     }
 
     private func readEVMBlocks(upTo head: Int64) async {

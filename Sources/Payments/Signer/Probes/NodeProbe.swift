@@ -13,6 +13,17 @@ import Timing
 
 /// Tries the signer's own reads on one node. It never broadcasts.
 final class NodeProbe {
+    /// A method that payments need, and a call of it that depends on no other.
+    struct Trial: Sendable {
+        let method: String
+        let call: @Sendable (Node) async throws -> (any Sendable)?
+
+        init(_ method: String, _ call: @escaping @Sendable (Node) async throws -> (any Sendable)?) {
+            self.method = method
+            self.call = call
+        }
+    }
+
     /// How many blocks are searched for a transaction. Solana's public nodes serve only six in ten seconds.
     static let sampledBlocks: Int64 = 4
 
@@ -59,6 +70,20 @@ final class NodeProbe {
         let outcome = await reading { try required(await work()) }
         reads.append(NodeReport.Read(method: method, isForPayments: isForPayments, outcome: outcome.map { _ in }))
         return try? outcome.get()
+    }
+
+    /// Makes the calls at the same time, and records them in their order.
+    func readTogether(_ trials: [Trial]) async {
+        let (probed, sharedPatience) = (node, patience)
+        let found = await trials.concurrentMap { trial -> [NodeReport.Read] in
+            let probe = NodeProbe(probed, patience: sharedPatience)
+            await probe.read(trial.method) { () async throws -> Bool? in
+                let result = try await trial.call(probed)
+                return result == nil ? nil : true
+            }
+            return probe.reads
+        }
+        reads.append(contentsOf: found.joined())
     }
 
     func skip(_ method: String) { reads.append(NodeReport.Read(method: method, isForPayments: true, outcome: nil)) }

@@ -52,6 +52,8 @@ struct ListCheck: Sendable {
 
     /// How many rows one round trip to the journal looks up.
     static let rowsPerRoundTrip = 250
+    /// Half of a dry run's first page.
+    private static let rowsAskedAtOnce = 25
 
     let terms: PaymentTerms
     let rules: SigningRules
@@ -112,7 +114,9 @@ struct ListCheck: Sendable {
     private func objections(to rows: [Row], _ parts: [Int: ChainPart]) async throws -> [Int: SignerError] {
         var due: [(row: Int, payable: Payable)] = []
         for case (let row, .toPay(let payable, _, _, _)) in rows.enumerated() { due.append((row, payable)) }
-        let found = try await due.concurrentMap { try await parts[$0.payable.place]?.objection(to: $0.payable) }
+        let found = try await due.concurrentMap(width: Self.rowsAskedAtOnce) {
+            try await parts[$0.payable.place]?.objection(to: $0.payable)
+        }
         var objections: [Int: SignerError] = [:]
         for (each, objection) in zip(due, found) { objections[each.row] = objection }
         return objections
