@@ -2,7 +2,11 @@
 # Copyright (c) the renclave authors
 """What commands do about nodes: `doctor --node`, `--node-rate`, waiting out a suspension, and a list's fees on Tron."""
 
+import functools
 import json
+import threading
+
+from instances import PATIENCE
 
 
 def run(payer, command, code=0):
@@ -50,6 +54,21 @@ def test_doctor_accepts_healthy_nodes_and_names_the_setting_that_an_unfit_one_ne
     assert "NOT READY for payments: network" in run(payer, f"doctor --node tron-nile={tron.node.url}", 1).stdout
     for rate in "0", "nan", "moon=5", "solana=5", "5 --node-rate 6":
         assert "--node-rate" in run(payer, f"doctor --node tron={tron.node.url} --node-rate {rate}", 2).stderr
+
+
+def test_doctor_tries_an_evm_nodes_independent_methods_at_the_same_time(payer):
+    def answer(method, parameters):
+        del node.faults[method]
+        together.wait()
+        return node.honest(method, parameters)
+
+    node, methods = payer.start().node, ["eth_getCode", "eth_gasPrice", "eth_estimateGas"]
+    payer.pay()
+    node.mine()
+    together = threading.Barrier(len(methods), timeout=PATIENCE)
+    node.faults |= {method: functools.partial(answer, method) for method in methods}
+    assert "methods can be read" in run(payer, f"doctor --node {node.url}").stdout
+    assert not node.faults and not together.broken
 
 
 def test_doctor_takes_a_day_and_the_life_of_a_blockhash_from_solanas_blocks(payer):

@@ -137,6 +137,44 @@ struct PollingTests {
         #expect(node.callCount == 3)
     }
 
+    @Test("top-ups that are quoted together share one reading of the gas wallet, and a later one doesn't")
+    func topUps() async throws {
+        let signer = try await EVMSigner()
+        let counter = Counter(at: signer)
+        var request = EVMQuoteRequest(
+            address: SimulatedEVM.address, time: signer.now, expectedCount: 0, minedCount: 0, finalCount: 0)
+        request.price(SimulatedEVM.transfer(of: 1).transfer)
+        request.assets = [nil]
+        request.wantsGenesis = true
+        request.joinsReading = true
+        signer.node.setClock(to: signer.now)
+        for _ in 1...8 { _ = try await signer.rpc.quote(request) }
+        #expect(counter.value == 2)
+        signer.node.setClock(to: signer.now.adding(.sameSurvey))
+        _ = try await signer.rpc.quote(request)
+        #expect(counter.value == 4)
+    }
+
+    @Test("many deposits share a block's receipts, and one whose receipt isn't among them asks by itself")
+    func sharedReceipts() async throws {
+        let signer = try await EVMSigner(isDeposit: true)
+        try await signer.order("move")
+        let move = try #require(signer.rpc.offered.first)
+        signer.mine()
+        signer.node.setClock(to: signer.now.adding(.seconds(2)))  // the shared head has expired
+        for byte in UInt8(1)...8 { _ = signer.rpc.shared.beginSurvey(of: [byte], lookingFor: [[byte]]) }
+        signer.rpc.failureOfReceipts = .nodeIsDown
+        var request = EVMSurveyRequest(
+            address: SimulatedEVM.address, confirmations: nil, hasFinalizedTag: true, minedCount: 0,
+            isOnNewNode: false, isOfDeposit: true)
+        request.focus = .receipt(of: move, in: 0)
+        let found = await signer.rpc.survey(request)
+        request.focus = .receipt(of: [1], in: 0)
+        let missing = await signer.rpc.survey(request)
+        #expect(found.view?.count == 1 && found.failure == nil)
+        #expect(missing.view == nil && missing.failure != nil)
+    }
+
     @Test("confirmations don't replace finality because a lagging node has told another address of no finalized block")
     func missingFinality() async throws {
         let node = SimulatedNode(SimulatedChain(), dice: Dice(seed: 0))
