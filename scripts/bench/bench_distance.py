@@ -56,7 +56,7 @@ def started(trial: Company, gateway: str, command: str) -> Iterator[subprocess.P
 def longest_silence(process: subprocess.Popen, codes: tuple[int, ...] = (0,), idle: Sequence[float] = ()) -> float:
     """Wait until it exits with one of these codes. Return the longest time in which it wrote nothing.
 
-    A silence also ends at the `idle` moments, when the command had nothing to do but wait for people.
+    `idle` has the start and the end of a time in which the command had nothing to do but wait for people.
     """
     moments, output = [time.monotonic()], b""
     while more := process.stdout.read(1 << 16):
@@ -64,7 +64,8 @@ def longest_silence(process: subprocess.Popen, codes: tuple[int, ...] = (0,), id
         output += more
     if process.wait() not in codes:
         raise Failure(f"{shlex.join(process.args)}: exit code {process.returncode}\n{output.decode()[-2000:]}")
-    return max(later - earlier for earlier, later in itertools.pairwise(sorted([*moments, *idle, time.monotonic()])))
+    silences = itertools.pairwise(sorted([*moments, *idle, time.monotonic()]))
+    return max(end - start for start, end in silences if not (idle and idle[0] <= start < idle[1]))
 
 
 class DistantBusiness(Business):
