@@ -177,10 +177,11 @@ struct Payout {
     }
 
     /// Rows can wait for people for hours. So they take turns, and all are read only if one of a turn has moved on.
+    /// The first is in every turn, because an approved list is paid in order.
     private mutating func refresh() async throws {
         let parked = open.subtracting(queued).filter { progress[$0].payment?.state == .waiting }.sorted()
         if nextSample >= parked.count { nextSample = 0 }
-        let sample = parked.dropFirst(nextSample).prefix(Self.sampleSize)
+        let sample = Set(parked.dropFirst(nextSample).prefix(Self.sampleSize)).union(parked.prefix(1))
         nextSample += Self.sampleSize
         let others = Set(parked).subtracting(sample)
         try await read(Array(open.subtracting(others)))
