@@ -115,4 +115,13 @@ struct SeedValidateCommandTests {
         #expect(run.status == .misuse)
         #expect(run.errors == "Error: Specify the file that contains the phrase, or - for standard input.\n")
     }
+
+    @Test("twelve words in the arguments are taken for a phrase, unless they are the types of twelve wallets")
+    func manyWallets() async {
+        let words = Array(repeating: "deposit", count: 12)
+        let phrase = await RecordedSession.run(["seed", "validate"] + words)
+        let wallets = await RecordedSession.run(["seed", "validate"] + words.flatMap { ["--type", $0] })
+        #expect(phrase.errors.contains("look like a seed phrase"))
+        #expect(wallets.errors.contains("Specify one file"))
+    }
 }

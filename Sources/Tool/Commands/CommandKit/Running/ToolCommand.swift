@@ -115,11 +115,11 @@ extension ParsableCommand {
         arguments.first == "sandbox" ? Array(arguments.prefix { $0 != "--" }) : arguments
     }
 
-    /// The arguments without a table's name, headings, values and row IDs, or chains, of which there may be many.
+    /// The arguments without a table's name, headings, values and row IDs, or chains and wallets, which may be many.
     private static func withoutHeadings(_ arguments: [String]) -> [String] {
         let options = [
-            "--accept", "--ignore", "--column", "--may-differ", "--reject", "--list", "--address", "--node",
-            "--from-block",
+            "--accept", "--ignore", "--column", "--may-differ", "--may-repeat", "--reject", "--list", "--address",
+            "--node", "--from-block", "--type",
         ]
         return zip([""] + arguments, arguments).filter { before, argument in
             let isHeading = options.contains { before == $0 || argument.hasPrefix("\($0)=") }
