@@ -161,7 +161,7 @@ struct PollingTests {
         try await signer.order("move")
         let move = try #require(signer.rpc.offered.first)
         signer.mine()
-        signer.node.setClock(to: signer.now.adding(.seconds(2)))  // the shared head has expired
+        signer.node.setClock(to: signer.now.adding(.seconds(2))) // the shared head has expired
         for byte in UInt8(1)...8 { _ = signer.rpc.shared.beginSurvey(of: [byte], lookingFor: [[byte]]) }
         signer.rpc.failureOfReceipts = .nodeIsDown
         var request = EVMSurveyRequest(
