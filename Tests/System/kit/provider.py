@@ -90,7 +90,7 @@ class Provider(JSONServer):
         self._suspension_end = -math.inf
 
     def answer(self, method: str, path: str, headers: Any, body: bytes) -> tuple:
-        began, request = self._clock(), json.loads(body or "{}")
+        began, request = time.monotonic(), json.loads(body or "{}")
         calls = request if isinstance(request, list) else [request]
         names = [call.get("method") or "/".join(path.split("/")[-2:]) for call in calls]
         with self.lock:
@@ -98,7 +98,7 @@ class Provider(JSONServer):
             (self.refused if refusal else self.served).update(names)
         time.sleep(self.plan.latency)
         response = refusal or self.node.answer(method, path, headers, body)
-        self.trips.append(Trip(began, self._clock(), names))
+        self.trips.append(Trip(began, time.monotonic(), names))
         return response
 
     def _refusal(self, name: str, call: dict) -> tuple | None:
