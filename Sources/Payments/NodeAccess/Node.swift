@@ -162,7 +162,8 @@ package struct Node: Sendable {
         }
         switch outcome {
         case .response(let reply, let isLimited): return (reply, isLimited)
-        case .withheld(let rest): throw limit(of: method, retryAfter: "\(rest.components.seconds + 1)")
+        case .withheld(let rest):
+            throw limit(of: method, retryAfter: "\(max(1, Int((rest / .seconds(1)).rounded(.up))))")
         }
     }
 
