@@ -172,9 +172,10 @@ let client: [Target] = [
     .module(
         "Client/GatewayAccess",
         [
-            "Attestation", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks", "PassphraseHash",
-            "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
-            "Session", "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
+            "Attestation", "ChainNaming", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks",
+            "PassphraseHash", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
+            "SeedWords", "Session", "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1,
+            .x509,
         ], optimized: .never),
     .module(
         "Client/Tables", ["ChainNaming", "Intent", "Networks", "QuotedText", "RuleAnalysis", "Session", "TextFormats"],

@@ -147,3 +147,16 @@ extension Reconciliation {
             Finding(.interrupted, "No rules are available, so their wallets and chains are unknown. Add --rules FILE."))
     }
 }
+
+extension Scope {
+    /// Asks the enclave for the addresses that are still missing.
+    package mutating func prove(
+        _ wallets: [WalletSource], on networks: Set<Network>, namedIn activeRules: [UInt8]?, at client: WalletClient
+    ) async throws {
+        for network in networks {
+            for wallet in wallets where lacks(wallet, on: network) {
+                add(try await AddressProof(of: wallet, on: network, namedIn: activeRules, from: client), of: wallet)
+            }
+        }
+    }
+}

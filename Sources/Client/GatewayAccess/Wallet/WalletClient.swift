@@ -95,6 +95,11 @@ package struct WalletClient: Sendable {
         throw CommandFailure.forged
     }
 
+    /// Whether an enclave that this process has attested has made the proof. False also for one of an earlier run.
+    package func trusts(_ proof: AddressProof) -> Bool {
+        attested.all.contains { proof.isSigned(by: $0) && trust?.removedMachine(behind: $0) == nil }
+    }
+
     /// Addresses that follow each other, proven.
     ///
     /// - Parameter paths: from ``DerivationPath/following(_:on:)``. For an imported key, only the chain's first path,
