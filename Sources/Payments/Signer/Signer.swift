@@ -43,6 +43,8 @@ package struct Signer: Sendable {
     private let follower: LogFollower?
     private let webhook: EventWebhook?
     private let health: HealthWatch?
+    /// nil unless it watches deposits.
+    private let deposits: (any DepositService)? = nil
 
     /// Asks the enclave for the addresses, and opens the journal.
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
@@ -262,6 +264,11 @@ package struct Signer: Sendable {
         case .confirm:
             await rest(call) { try await $0.confirm(body.isEmpty ? ConfirmationOrder() : .init(request: body)) }
         case .recover: await rest(call) { try await $0.recover(RecoveryStep(request: body)) }
+        case .deposit(let deposit):
+            await rest(call.label) {
+                guard let deposits else { throw SignerError.watchesNoDeposits }
+                return SignerResponse(try await deposits.answer(deposit, on: route, body: body).written)
+            }
         case .balances: await rest(call) { try await $0.balances() }
         case .events:
             await rest(call) {

@@ -100,7 +100,7 @@ package struct RemoteSigner: PaymentService {
         return Int64(seconds) * 1000
     }
 
-    private func send<Response: APIObject>(
+    func send<Response: APIObject>(
         _ call: SignerCall, _ body: (any APIObject)? = nil, about parameter: String = "", query: String? = nil
     ) async throws -> Response {
         let path = call.path(with: parameter) + (query.map { "?\($0)" } ?? "")

@@ -15,6 +15,12 @@ struct SignerAccess: Sendable {
         case everything
         case role(SignerRole)
 
+        /// Only such a client is the backend, which gives out the customers' numbers.
+        var mayPay: Bool {
+            guard case .role(let role) = self else { return true }
+            return role == .pay
+        }
+
         func requirePermission(for call: SignerCall) throws(RequestError) {
             let roles = call.declaration.roles ?? SignerRole.allCases
             guard case .role(let role) = self, !roles.contains(role) else { return }

@@ -46,7 +46,8 @@ struct IdempotencyKey: Sendable {
             let signing = methods.compactMap { EthereumMethods.SigningMethod(rawValue: $0) }
             guard signing.allSatisfy({ $0 == .sign || $0 == .personalSign }) else { throw Self.notForSignatures }
         case .list, .show, .cancel, .check, .announce, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck,
-            .ready, .metrics, .budgets, .balances, .events, .openAPI, .sweep, .sweepProgress, .cancelList, .removeRows:
+            .ready, .metrics, .budgets, .balances, .events, .openAPI, .sweep, .sweepProgress, .cancelList, .removeRows,
+            .deposit:
             // Repeating these pays nothing twice.
             break
         }

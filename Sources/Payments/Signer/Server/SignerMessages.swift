@@ -25,6 +25,7 @@ struct SignerHead: Route {
     func requireHonored(with body: [UInt8]) throws(RequestError) {
         try key?.requireHonored(on: route.call, body: body)
         if route.call == .cancel { try UnreadOptions.refuse(unreadBody: body) }
+        if case .deposit(let call) = route.call, call.isDecision { try UnreadOptions.refuse(unreadBody: body) }
     }
 }
 

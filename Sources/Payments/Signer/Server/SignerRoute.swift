@@ -17,6 +17,10 @@ struct SignerRoute: Sendable {
     let payments: PaymentSelection
     let events: EventSelection
     let sweeps: SweepSelection
+    /// For the calls about deposits, which read it themselves.
+    let query: Substring
+    /// Whether the client has the role of a backend.
+    let mayPay: Bool
     let method: Call.Method
     /// Whether strangers can ask for it.
     let isOpen: Bool
@@ -39,6 +43,8 @@ struct SignerRoute: Sendable {
         payments = try PaymentSelection(query: call == .list ? query : "", percentDecoded: \.percentDecoded)
         events = try EventSelection(query: call == .events ? query : "")
         sweeps = try SweepSelection(query: call == .sweepProgress ? query : "")
+        self.query = query
+        mayPay = pass.mayPay
         method = declaration.method
         isOpen = declaration.roles == nil
         guard given == method || head.method == .HEAD && isOpen else {
@@ -55,7 +61,7 @@ extension SignerCall {
         switch self {
         case .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI, .publicKeys: true
         case .pay, .list, .show, .cancel, .check, .announce, .sweep, .sweepProgress, .confirm, .recover: true
-        case .cancelList, .removeRows: true
+        case .cancelList, .removeRows, .deposit: true
         case .wallet(.address), .wallet(.account), .wallet(.create): true
         // `EthereumMethods` refuses each method that returns a signature.
         case .rpc: true

@@ -38,17 +38,20 @@ enum UnreadOptions {
 
     static func refuse(query: Substring, headers: HTTPHeaders, on call: SignerCall) throws(RequestError) {
         switch call {
-        case .upcheck, .healthcheck, .ready, .metrics, .openAPI, .list, .events, .sweepProgress:
-            // The last three read their own queries, and the others decide nothing.
+        case .upcheck, .healthcheck, .ready, .metrics, .openAPI:
+            // These decide nothing.
             return
-        case .show, .balances, .budgets, .publicKeys:
+        case .list, .events, .sweepProgress, .deposit(.address), .deposit(.list):
+            // These read their own queries.
+            return
+        case .show, .balances, .budgets, .publicKeys, .deposit(.show), .deposit(.status):
             // The client would take the response for one that is filtered.
             guard let filter = parameters(in: query).first(where: { paymentFields.contains($0.name) }) else { return }
             throw RequestError(
                 .unknownField, message: "This call can't filter by \(filter.name).",
                 hint: "remove the query parameter, and filter the response")
         case .rpc, .pay, .cancel, .check, .announce, .cancelList, .removeRows, .sweep, .confirm, .recover, .wallet,
-            .signBatch, .signBytes:
+            .signBatch, .signBytes, .deposit:
             guard parameters(in: query).allSatisfy({ isHarmless($0.name, $0.value) }) else {
                 throw RequestError(
                     .unknownField, message: "This call doesn't accept query parameters. Nothing was done.", hint: hint)

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import TextFormats
 
 /// The query of a URL.
 struct Query {
@@ -23,6 +24,17 @@ struct Query {
                 throw RequestError(.duplicateKey, String(name), "must be sent only once")
             }
         }
+    }
+
+    /// Writes those parameters that have a value.
+    static func text(of parameters: [(name: String, value: String?)]) -> String {
+        func escaped(_ byte: UInt8) -> String {
+            let character = Character(Unicode.Scalar(byte))
+            let isPlain = character.isASCII && (character.isLetter || character.isNumber || character == "_")
+            return isPlain ? String(character) : "%" + Hex.encode([byte])
+        }
+        let pairs = parameters.compactMap { name, value in value.map { "\(name)=\($0.utf8.map(escaped).joined())" } }
+        return pairs.joined(separator: "&")
     }
 
     subscript(name: String) -> String? { values[name] }

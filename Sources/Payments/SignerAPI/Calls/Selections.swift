@@ -3,7 +3,6 @@
 
 import ChainNaming
 package import Contract
-import TextFormats
 
 /// The query of `GET payments`.
 package struct PaymentSelection: Sendable {
@@ -52,12 +51,10 @@ package struct PaymentSelection: Sendable {
 
     /// The part of a URL after its question mark.
     package var query: String {
-        func encoded(_ text: String) -> String { text.utf8.map { "%" + Hex.encode([$0]) }.joined() }
-        let filters = [
-            state.map { "\(Self.state.name)=\($0.rawValue)" }, before.map { "\(Self.before.name)=\($0)" },
-            list.map { "\(Self.list.name)=\(encoded($0))" }, idPrefix.map { "\(Self.idPrefix.name)=\(encoded($0))" },
-        ]
-        return (["\(Self.limit.name)=\(limit)"] + filters.compactMap(\.self)).joined(separator: "&")
+        Query.text(of: [
+            (Self.limit.name, "\(limit)"), (Self.state.name, state?.rawValue), (Self.before.name, before?.description),
+            (Self.list.name, list), (Self.idPrefix.name, idPrefix),
+        ])
     }
 }
 

@@ -54,6 +54,7 @@ extension SignerCall {
         switch self {
         case .wallet, .signBatch, .publicKeys: declaration.path
         case .signBytes: String(Pattern(self).start.dropLast())
+        case .deposit(.address): "GET \(Pattern(self).start)NUMBER"
         default: "\(declaration.method.rawValue) \(declaration.path.replacing("{id}", with: "ID"))"
         }
     }

@@ -25,12 +25,17 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
     case sweep, sweepProgress, confirm, recover, balances, events, budgets
     /// A call of the gateway, to which the signer adds the wallet and the caller's signature.
     case wallet(WalletRequest.Call)
+    case deposit(DepositCall)
     case signBatch, rpc, publicKeys, signBytes, upcheck, healthcheck, ready, metrics, openAPI
 
     /// `namedAddress` is missing, because it would give the addresses of wallets that the signer does not serve.
-    package static let allCases: [Self] = [
+    package static let allCases: [Self] = ofPayments + DepositCall.allCases.map(deposit) + others
+    private static let ofPayments: [Self] = [
         .list, .pay, .show, .cancel, .check, .announce, .cancelList, .removeRows, .sweep, .sweepProgress, .confirm,
-        .recover, .balances, .events, .budgets, .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account),
+        .recover,
+    ]
+    private static let others: [Self] = [
+        .balances, .events, .budgets, .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account),
         .wallet(.create), .wallet(.export), .rpc, .publicKeys, .signBytes, .upcheck, .healthcheck, .ready, .metrics,
         .openAPI,
     ]
@@ -92,9 +97,10 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
             Self.post(
                 "/payments/recover", "recover", "Import signatures for `renclave payments recover`.", [.repair],
                 .object(RecoveryStep.self), .object(RecoveryProgress.self))
+        case .deposit(let call): call.declaration
         case .balances: Self.get("/balances", "balances", "Show each wallet's balances.", .object(BalanceList.self))
         case .events:
-            Self.get("/events", "events", "List payment events.", .object(ListedEvents.self), EventSelection.parameters)
+            Self.get("/events", "events", "List events.", .object(ListedEvents.self), EventSelection.parameters)
         case .budgets: Self.get("/budgets", "budgets", "Show what the caller can still spend.", Self.budgetStatus)
         case .wallet(.sign): Self.forwarding(WalletCalls.sign, with: SignRequest.fields)
         case .wallet(let call): Self.forwarding(call.declaration, with: call.declaration.request)
@@ -160,11 +166,12 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
         ).with(Field("id", Text(), "The job's ID."))
     }
 
-    private static func get(
-        _ path: String, _ name: String, _ summary: String, _ response: Body, _ query: Fields = .none
+    static func get(
+        _ path: String, _ name: String, _ summary: String, _ response: Body, _ query: Fields = .none,
+        roles: [SignerRole] = SignerRole.allCases
     ) -> Declaration {
         Declaration(
-            method: .get, path: path, operationID: name, summary: summary, roles: SignerRole.allCases, query: query,
+            method: .get, path: path, operationID: name, summary: summary, roles: roles, query: query,
             response: response)
     }
 
@@ -173,7 +180,7 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
         Declaration(method: .get, path: "/\(name)", operationID: name, summary: summary, roles: nil, response: response)
     }
 
-    private static func post(
+    static func post(
         _ path: String, _ name: String, _ summary: String, _ roles: [SignerRole], _ request: Body?, _ response: Body
     ) -> Declaration {
         Declaration(
@@ -193,7 +200,7 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
 }
 
 extension SignerCall.Declaration {
-    fileprivate func with(_ parameter: Field<Text>) -> Self {
+    func with(_ parameter: Field<Text>) -> Self {
         var declaration = self
         declaration.pathParameter = parameter
         return declaration

@@ -29,6 +29,10 @@ extension SignerError.Cause {
         case .screeningDenied: "[Screening](../operating/screening.md) refused the payment."
         case .screeningPending: "Screening hasn't allowed the payment yet."
         case .screeningRequired: "The payment must be screened, which this call or signer can't do."
+        case .notWatched: "The signer doesn't [watch deposits](../guides/deposits.md) on this chain or wallet."
+        case .unknownDeposit: "The journal has no such deposit. If it's new, it offers unswept deposits again."
+        case .depositConflict: "The deposit's state doesn't allow this, or the remainder has changed."
+        case .depositUnverified: "The enclave or the node doesn't confirm the journal's address or deposit."
         }
     }
 }

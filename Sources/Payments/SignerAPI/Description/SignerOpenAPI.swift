@@ -74,8 +74,9 @@ package enum SignerOpenAPI {
         [
             "type": "http", "scheme": "bearer",
             "description": """
-            A token from --tokens. Every role can make GET calls and check a list. Only repair can confirm and \
-            recover. Both pay and repair can cancel. All other calls require pay.
+            A token from --tokens. Every role can make checks and GET calls, except for a deposit address. Only \
+            repair can confirm, recover and accept. Both pay and repair can cancel and release. All other calls \
+            require pay.
             """,
         ]
     }

@@ -3,7 +3,7 @@
 
 package import Contract
 
-/// A change of a payment, as `GET events` and the webhook deliver it.
+/// A change of a payment or a deposit, as `GET events` and the webhook deliver it.
 package struct ReportedEvent: APIObject {
     package static var name: String? { "Event" }
 
@@ -11,18 +11,23 @@ package struct ReportedEvent: APIObject {
     package var type = ""
     package var timestamp = ""
     package var data = WrittenJSON.null
+    package var deposit: String?
 
     package static let members: [Member<Self>] = [
         Member(\.id, "id", Text(), "The event ID. Also serves as the cursor for fetching later events."),
         Member(
             \.type, "type",
             Forms.word(
-                StateName.allCases.map(type) + [restored], rule: "`payment.` and a state, or `journal.restored`"),
-            "The payment's state. After `journal.restored`, send all unfinished payments again with the same IDs."),
-        Member(\.timestamp, "timestamp", Forms.time, "When the payment changed."),
+                StateName.allCases.map(type) + [restored] + DepositNews.allCases.map(\.rawValue),
+                rule: "`payment.` and a state, `journal.restored`, `deposit.received` or `deposit.swept`"),
+            "The new state. After `journal.restored`, send all unfinished payments again with the same IDs."),
+        Member(\.timestamp, "timestamp", Forms.time, "When it changed."),
         Member(
             \.data, "data", Forms.written("Payment", ReportedPayment.schema),
-            "The payment at that time. With `journal.restored`, it has no `id`."),
+            "The payment at that time. Unless the type begins with `payment.`, it's a placeholder without an `id`."),
+        Member(
+            \.deposit, "deposit_id", Text().optional,
+            "The ID of a `deposit.` event's deposit. Never book from an event: list the deposits."),
     ]
 
     package init() {}
@@ -32,6 +37,12 @@ package struct ReportedEvent: APIObject {
 
     /// The `type` of an event for a payment in this state.
     package static func type(for state: StateName) -> String { "payment.\(state.rawValue)" }
+}
+
+/// The `type` of an event about a deposit.
+package enum DepositNews: String, CaseIterable, Sendable {
+    case received = "deposit.received"
+    case swept = "deposit.swept"
 }
 
 /// The response of `GET events`.

@@ -47,13 +47,20 @@ package struct SignerError: Error, Sendable {
         case screeningPending = "screening_pending"
         /// This call, or this process, can't screen the payment.
         case screeningRequired = "screening_required"
+        /// The signer doesn't watch deposits, or not this chain, token or wallet.
+        case notWatched = "not_watched"
+        case unknownDeposit = "unknown_deposit"
+        /// The deposit's state, or the address's remainder, isn't one that the call applies to.
+        case depositConflict = "deposit_conflict"
+        /// The enclave's proof or the node doesn't confirm what the journal has.
+        case depositUnverified = "deposit_unverified"
 
         /// 503 instead if the case can end by itself.
         package var status: Int {
             switch self {
-            case .unknownAccount, .unknownPayment: 404
+            case .unknownAccount, .unknownPayment, .unknownDeposit: 404
             case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed,
-                .cannotCancel, .unknownCursor, .equalTransfer:
+                .cannotCancel, .unknownCursor, .equalTransfer, .notWatched, .depositConflict, .depositUnverified:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
             case .journalUnavailable, .noncePending, .feeTooHigh, .screeningPending: 503
