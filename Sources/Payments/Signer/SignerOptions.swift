@@ -43,6 +43,8 @@ package struct SignerOptions: Sendable {
     /// A metric reports each address that has less of such an asset.
     package var lowBalances: [TypedAmount] = []
     package var webhook: WebhookTarget?
+    /// nil unless the signer watches deposit addresses.
+    package var deposits: DepositOptions?
 
     package init(wallets: [WalletSource], token: String? = nil, clock: any SignerClock) {
         self.wallets = wallets
