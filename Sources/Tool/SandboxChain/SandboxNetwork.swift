@@ -13,6 +13,19 @@ package enum SandboxNetwork {
     package static let signerOptions = ["--resend-after", "1", "--stuck-after", "\(stuckAfterSeconds)"]
 
     static let stuckAfterSeconds: Int64 = 3
+    /// Another contract that calls itself USDC. The rules don't list it.
+    static let fakeUSDC = "0xa47C8D510A64b1ea628BA03D16569927EF0C3D9A"
+}
+
+/// What happens to money that the faucet sends.
+package enum FundingOutcome: String, CaseIterable, Sendable {
+    case arrives
+    /// It arrives, but the first `eth_getLogs` that should list its event doesn't.
+    case omitted
+    /// It is mined, and then removed for good by a reorg.
+    case reorg
+    /// It arrives in another contract that calls itself USDC.
+    case fakeToken = "fake-token"
 }
 
 /// A recipient that chooses the outcome of a payment. The raw value is its name in the sandbox's rules.

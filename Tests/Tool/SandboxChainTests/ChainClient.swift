@@ -75,7 +75,7 @@ final class ChainClient {
     func count(at tag: String = "latest") throws -> String { try text("eth_getTransactionCount", address, tag) }
 
     func balance(of holder: String, _ asset: TestAsset = .usdc, at tag: String = "latest") throws -> UInt64? {
-        let call = #"{"to":"\#(SandboxNetwork.usdc)","data":"0x70a08231\#(Self.word(holder))"}"#
+        let call = #"{"to":"0x\#(Hex.encode(asset.contract ?? []))","data":"0x70a08231\#(Self.word(holder))"}"#
         let digits = try asset == .eth ? text("eth_getBalance", holder, tag) : text("eth_call", call, tag)
         return UInt64(digits.dropFirst(2), radix: 16)
     }

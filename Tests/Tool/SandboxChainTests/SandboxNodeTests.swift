@@ -70,6 +70,8 @@ struct SandboxNodeTests {
         #expect(try blocks(from: "0x2", "") == ["0x3"])
         #expect(try blocks(from: "0x0", "null,\(own)") == ["0x3"])
         #expect(try blocks(from: "0x0", "null,null,[\(own)]") == ["0x1"])
+        let beyond = try client.text("eth_getLogs", #"{"fromBlock":"0x1","toBlock":"0x4"}"#)
+        #expect(beyond == "block range extends beyond current head block")
     }
 
     @Test("invalid funding names its cause, and pays nothing")
@@ -82,6 +84,8 @@ struct SandboxNodeTests {
             [payee, "ETH", "1000000000001", "too large"],
         ]
         for row in cases { #expect(try client.text("sandbox_fund", row[0], row[1], row[2]).contains(row[3])) }
+        #expect(try client.text("sandbox_fund", payee, "USDC", "1", "lost").contains("omitted, reorg, fake-token"))
+        #expect(try client.text("sandbox_fund", payee, "ETH", "1", "omitted").contains("Only USDC"))
         #expect(client.chain.history.head == 2)
     }
 

@@ -10,11 +10,11 @@ import TextFormats
 struct AccountState {
     var nonce: UInt64 = 0
     var eth = Amount.zero
-    var usdc = Amount.zero
+    var tokens: [TestAsset: Amount] = [:]
 
     subscript(asset: TestAsset) -> Amount {
-        get { asset == .eth ? eth : usdc }
-        set { if asset == .eth { eth = newValue } else { usdc = newValue } }
+        get { asset == .eth ? eth : tokens[asset, default: .zero] }
+        set { if asset == .eth { eth = newValue } else { tokens[asset] = newValue } }
     }
 }
 

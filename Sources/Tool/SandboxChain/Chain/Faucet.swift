@@ -5,27 +5,28 @@ import Chains
 import Intent
 import Primitives
 
-/// The account that has all money at first. It pays with ordinary transactions, so books show them as income.
+/// An account that has money from the start. It pays with ordinary transactions, so books show them as income.
 struct Faucet {
     /// In whole units. The supply outlasts any number of requests.
     static let mostPerRequest: UInt64 = 1_000_000_000_000
-    static let supply = AccountState(eth: .highest, usdc: .highest)
+    static let supply = AccountState(eth: .highest, tokens: [.usdc: .highest, .fakeUSDC: .highest])
 
     /// It is no secret, because anyone may ask the faucet for money.
     private let key: [UInt8]
     let address: EthereumAddress
 
-    init() throws {
-        let key = ChainHash.keccak256(Array("renclave sandbox faucet".utf8))
+    init(named name: String) throws {
+        let key = ChainHash.keccak256(Array("renclave sandbox \(name)".utf8))
         address = EthereumAddress(ofPoint: try Secp256k1.publicPoint(of: key.span).suffix(64))
         self.key = key
     }
 
     func transaction(for transfer: TestTransfer, nonce: UInt64) throws -> VerifiedTransaction {
         let call: [[UInt8]] =
-            switch transfer.asset {
-            case .eth: [transfer.recipient.bytes, transfer.amount.bytes, []]
-            case .usdc: [TestToken.address, [], TestToken.transfer + transfer.recipient.word + transfer.amount.word]
+            if let contract = transfer.asset.contract {
+                [contract, [], TestToken.transfer + transfer.recipient.word + transfer.amount.word]
+            } else {
+                [transfer.recipient.bytes, transfer.amount.bytes, []]
             }
         let gas = Amount(100_000)
         let terms = [Amount(nonce).bytes, GasSchedule.suggestedPrice.bytes, gas.bytes]

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
 import TextFormats
 
 // A test must see each outcome on a slow machine too. So each step waits for calls that show what the signer has seen,
@@ -42,28 +43,38 @@ enum MiningPlan: Equatable {
     }
 }
 
-/// A reorg that waits until the signer has reported its transactions as mined.
+/// A reorg that waits until the signer has reported its payments as mined, or its deposits as pending.
 struct PendingReorg {
     /// The signer reads a new receipt's block for its time, and then again in each later survey.
     private static let blockReadsAsProof = 2
+    /// Few backends ask what is pending, and no later block is final in the meantime.
+    private static let longestWaitForDepositsSeconds: Int64 = 5
 
     let firstBlock: Int64
     private let since: Moment
-    private var lastBlock: Int64
-    private var unreadReceipts: Set<Int64>
+    /// That of the last payment; nil if it has only deposits.
+    private var lastBlock: Int64?
+    private var unreadReceipts: Set<Int64> = []
+    private var unreadBalances: Set<EthereumAddress> = []
     private var blockReads = 0
     /// False after the first read of a receipt, so that a stream of payments can't postpone the reorg.
     private(set) var acceptsMore = true
 
     init(block: Int64, at now: Moment) {
         firstBlock = block
-        lastBlock = block
-        unreadReceipts = [block]
         since = now
     }
 
     func isDue(at now: Moment) -> Bool {
-        blockReads >= Self.blockReadsAsProof || now.seconds(since: since) >= longestWaitSeconds
+        let age = now.seconds(since: since)
+        guard lastBlock != nil else { return unreadBalances.isEmpty || age >= Self.longestWaitForDepositsSeconds }
+        return blockReads >= Self.blockReadsAsProof || age >= longestWaitSeconds
+    }
+
+    mutating func add(depositTo holder: EthereumAddress) { unreadBalances.insert(holder) }
+
+    mutating func recordRead(ofBalanceOf holder: EthereumAddress, at block: Int64) {
+        if block >= firstBlock { unreadBalances.remove(holder) }
     }
 
     mutating func add(block: Int64) {

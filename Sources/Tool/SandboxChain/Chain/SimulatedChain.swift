@@ -13,6 +13,10 @@ struct SimulatedChain {
     private(set) var history: BlockHistory
     private(set) var pool = TransactionPool()
     private let faucet: Faucet
+    /// Sends the deposits that a reorg removes for good, so that they leave no gap in the faucet's nonces.
+    private let doubleSpender: Faucet
+    /// The transactions whose event the next listing omits.
+    private var omitted: Set<[UInt8]> = []
     private var now: Moment
     private var reorg: PendingReorg?
     /// Recent blocks, the oldest first. Finality waits for the first read of their receipts, so the
@@ -20,8 +24,9 @@ struct SimulatedChain {
     private var unreadBlocks: [(number: Int64, mined: Moment)] = []
 
     init(at now: Moment) throws {
-        faucet = try Faucet()
-        history = BlockHistory(genesis: [faucet.address: Faucet.supply], at: now)
+        faucet = try Faucet(named: "faucet")
+        doubleSpender = try Faucet(named: "double spender")
+        history = BlockHistory(genesis: [faucet.address: Faucet.supply, doubleSpender.address: Faucet.supply], at: now)
         self.now = now
     }
 
@@ -56,11 +61,24 @@ struct SimulatedChain {
     }
 
     /// Pays any recipient at once, and returns the transaction's hash.
-    mutating func fund(_ transfer: TestTransfer) throws -> [UInt8] {
-        let transaction = try faucet.transaction(for: transfer, nonce: history.state(of: faucet.address).nonce)
+    mutating func fund(_ transfer: TestTransfer, outcome: FundingOutcome) throws -> [UInt8] {
+        let sender = outcome == .reorg ? doubleSpender : faucet
+        let transaction = try sender.transaction(for: transfer, nonce: history.state(of: sender.address).nonce)
         history.mine(transaction, reverting: false)
+        if outcome == .omitted { omitted.insert(transaction.hash) }
+        if outcome == .reorg {
+            if reorg == nil { reorg = PendingReorg(block: history.head, at: now) }
+            reorg?.add(depositTo: transfer.recipient)
+        }
         mineAll()
         return transaction.hash
+    }
+
+    /// Whether this listing leaves out the transaction's event. A later one has it, as behind a load balancer.
+    mutating func omitsEvent(of transaction: [UInt8]) -> Bool { omitted.remove(transaction) != nil }
+
+    mutating func recordRead(ofBalanceOf holder: EthereumAddress, at block: Int64) {
+        reorg?.recordRead(ofBalanceOf: holder, at: block)
     }
 
     mutating func recordRead(ofReceiptIn block: Int64) {
@@ -79,7 +97,7 @@ struct SimulatedChain {
         while let place = pool.entries.firstIndex(where: { isDue($0.plan) && isExecutable($0.transaction) }) {
             let entry = pool.entries.remove(at: place)
             history.mine(entry.transaction, reverting: entry.plan == .revert)
-            unreadBlocks.append((history.head, now))
+            if entry.transaction.sender != faucet.address { unreadBlocks.append((history.head, now)) }
             guard entry.plan == .mineAndReorg else { continue }
             if reorg == nil { reorg = PendingReorg(block: history.head, at: now) }
             reorg?.add(block: history.head)
@@ -101,12 +119,12 @@ struct SimulatedChain {
             && transaction.fields.price >= GasSchedule.baseFee
     }
 
-    /// The transactions are mined again at once. The signer still reports the reorg, because it looks for a new
+    /// Payments are mined again at once. The signer still reports the reorg, because it looks for a new
     /// receipt only after it has seen the old block's hash change.
     private mutating func reorganizeIfDue() {
         guard let due = reorg, due.isDue(at: now) else { return }
         reorg = nil
-        let removed = history.reorganize(from: due.firstBlock)
+        let removed = history.reorganize(from: due.firstBlock).filter { $0.sender != doubleSpender.address }
         pool.entries.insert(contentsOf: removed.map { TransactionPool.Entry(transaction: $0, plan: .mine) }, at: 0)
         mineAll()
     }

@@ -6,17 +6,28 @@ import Contract
 import Intent
 import TextFormats
 
-/// The chain's coin and its one token.
-enum TestAsset: String {
-    case eth = "ETH"
-    case usdc = "USDC"
+/// The chain's coin, its token, and an imitation of that.
+enum TestAsset: CaseIterable {
+    case eth, usdc, fakeUSDC
 
+    var symbol: String { self == .eth ? "ETH" : "USDC" }
     var decimals: Int { self == .eth ? 18 : 6 }
+
+    /// nil for the coin.
+    var contract: [UInt8]? {
+        switch self {
+        case .eth: nil
+        case .usdc: Hex.decode(SandboxNetwork.usdc)
+        case .fakeUSDC: Hex.decode(SandboxNetwork.fakeUSDC)
+        }
+    }
+
+    /// nil if the address has no contract.
+    static func token(at address: [UInt8]) -> TestAsset? { allCases.first { $0.contract == address } }
 }
 
-/// The part of ERC-20 that the test USDC has.
+/// The part of ERC-20 that the tokens have.
 enum TestToken {
-    static let address = Hex.decode(SandboxNetwork.usdc) ?? []
     static let transfer: [UInt8] = [0xA9, 0x05, 0x9C, 0xBB]
     static let balanceOf: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
     static let decimals: [UInt8] = [0x31, 0x3C, 0xE5, 0x67]
@@ -48,11 +59,11 @@ extension TestTransfer {
     /// Refuses any other call.
     init(to: EthereumAddress?, value: Amount, data: [UInt8]) throws {
         guard let to else { throw NodeError.noContracts }
-        if to.bytes == TestToken.address {
+        if let token = TestAsset.token(at: to.bytes) {
             guard value == .zero, data.count == 68, data.starts(with: TestToken.transfer) else {
                 throw NodeError.noContracts
             }
-            self.init(asset: .usdc, recipient: try TestToken.holder(in: data), amount: Amount(bytes: data.suffix(32)))
+            self.init(asset: token, recipient: try TestToken.holder(in: data), amount: Amount(bytes: data.suffix(32)))
         } else {
             guard data.isEmpty else { throw NodeError.noContracts }
             self.init(asset: .eth, recipient: to, amount: value)

@@ -42,19 +42,20 @@ extension VerifiedTransaction {
 }
 
 extension Block.Receipt {
-    /// Of its `Transfer` event; nil if it has none.
-    var topics: [[UInt8]]? {
-        guard succeeded, transaction.transfer.asset == .usdc else { return nil }
-        return [TestToken.transferTopic, transaction.sender.word, transaction.transfer.recipient.word]
+    /// Its `Transfer` event; nil if it has none.
+    var event: (contract: [UInt8], topics: [[UInt8]])? {
+        guard succeeded, let contract = transaction.transfer.asset.contract else { return nil }
+        return (contract, [TestToken.transferTopic, transaction.sender.word, transaction.transfer.recipient.word])
     }
 
     func logs(in block: Block) -> [JSONValue] {
-        guard let topics else { return [] }
+        guard let event else { return [] }
         let log = JSONValue.fields([
-            "address": .data(TestToken.address), "topics": .array(topics.map(JSONValue.data)),
+            "address": .data(event.contract), "topics": .array(event.topics.map(JSONValue.data)),
             "data": .data(transaction.transfer.amount.word), "blockNumber": .quantity(block.number),
-            "blockHash": .data(block.hash), "transactionHash": .data(transaction.hash),
-            "transactionIndex": .quantity(0), "logIndex": .quantity(0), "removed": .bool(false),
+            "blockHash": .data(block.hash), "blockTimestamp": .quantity(block.time),
+            "transactionHash": .data(transaction.hash), "transactionIndex": .quantity(0),
+            "logIndex": .quantity(0), "removed": .bool(false),
         ])
         return [log]
     }

@@ -43,9 +43,9 @@ struct LogFilter {
         topics = try fields["topics"]?.elements(atMost: 4).map { try Self.choices($0, bytes: 32) } ?? []
     }
 
-    /// Whether it selects the token's log with these topics.
-    func matches(_ logged: [[UInt8]]) -> Bool {
-        guard addresses.isEmpty || addresses.contains(TestToken.address) else { return false }
+    /// Whether it selects this contract's log with these topics.
+    func matches(_ contract: [UInt8], _ logged: [[UInt8]]) -> Bool {
+        guard addresses.isEmpty || addresses.contains(contract) else { return false }
         return topics.count <= logged.count && zip(topics, logged).allSatisfy { $0.isEmpty || $0.contains($1) }
     }
 
@@ -56,9 +56,21 @@ struct LogFilter {
     }
 }
 
+extension FundingOutcome {
+    /// Reads the last parameter of `sandbox_fund`.
+    init(funding arguments: Arguments) throws {
+        guard let outcome = try FundingOutcome(rawValue: arguments.optional(3)?.string() ?? Self.arrives.rawValue)
+        else {
+            let names = Self.allCases.map(\.rawValue).joined(separator: ", ")
+            throw NodeError("The outcome must be one of: \(names).", code: .invalidParameters)
+        }
+        self = outcome
+    }
+}
+
 extension TestTransfer {
     /// Reads the address, asset and amount of `sandbox_fund`. The tool shows these errors to people.
-    init(funding arguments: Arguments) throws {
+    init(funding arguments: Arguments, outcome: FundingOutcome) throws {
         func invalid(_ message: String) -> NodeError { NodeError(message, code: .invalidParameters) }
         let address = try arguments.required(0)
         guard let bytes = try? address.hex(count: 20) else {
@@ -67,19 +79,21 @@ extension TestTransfer {
         guard let recipient = try? EthereumAddress(address) else {
             throw invalid("The address has an invalid checksum (EIP-55). Copy it again.")
         }
-        guard bytes != TestToken.address else {
+        guard TestAsset.token(at: bytes) == nil else {
             throw invalid("This is the address of the test USDC's contract. Use a wallet's address.")
         }
-        guard let asset = TestAsset(rawValue: try arguments.required(1).string()) else {
+        let symbol = try arguments.required(1).string()
+        guard let asset = [TestAsset.usdc, .eth].first(where: { $0.symbol == symbol }) else {
             throw invalid("The sandbox doesn't have this asset. Use USDC or ETH.")
         }
+        guard asset == .usdc || outcome == .arrives else { throw invalid("Only USDC can have this outcome.") }
         guard let amount = Amount(try arguments.required(2).string(), decimals: asset.decimals), amount != .zero else {
             throw invalid("The amount must be a positive number such as 12.5, with at most \(asset.decimals) decimals.")
         }
         let most = "\(Faucet.mostPerRequest)"
         guard let limit = Amount(most, decimals: asset.decimals), amount <= limit else {
-            throw invalid("The amount is too large. Fund at most \(most.withThousands) \(asset.rawValue) at a time.")
+            throw invalid("The amount is too large. Fund at most \(most.withThousands) \(symbol) at a time.")
         }
-        self.init(asset: asset, recipient: recipient, amount: amount)
+        self.init(asset: outcome == .fakeToken ? .fakeUSDC : asset, recipient: recipient, amount: amount)
     }
 }

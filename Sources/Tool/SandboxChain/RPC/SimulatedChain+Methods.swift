@@ -18,8 +18,8 @@ extension SimulatedChain {
         case "eth_maxPriorityFeePerGas": .quantity(GasSchedule.suggestedTip)
         case "eth_getBalance": .quantity(try state(of: EthereumAddress(arguments.required(0)), arguments).eth)
         case "eth_getTransactionCount": .quantity(try transactionCount(arguments))
-        // The token has no bytecode, so the instruction INVALID marks it as a contract.
-        case "eth_getCode": .data(try arguments.required(0).hex(count: 20) == TestToken.address ? [0xFE] : [])
+        // A token has no bytecode, so the instruction INVALID marks it as a contract.
+        case "eth_getCode": .data(try TestAsset.token(at: arguments.required(0).hex(count: 20)) == nil ? [] : [0xFE])
         case "eth_call": .data(try output(arguments))
         case "eth_estimateGas": .quantity(try gasEstimate(arguments))
         case "eth_sendRawTransaction": .data(try send(arguments.required(0).hex()))
@@ -31,7 +31,7 @@ extension SimulatedChain {
             try history.block(blockNumber(arguments.required(0))).map { .array(receipts(in: $0)) } ?? .null
         case "eth_getBlockByNumber": try block(arguments)
         case "eth_getLogs": .array(try logs(arguments.required(0).object()))
-        case "sandbox_fund": .data(try fund(TestTransfer(funding: arguments)))
+        case "sandbox_fund": .data(try fund(arguments))
         default:
             throw NodeError(
                 "the method does not exist/is not available in the sandbox; use a testnet for it", code: .unknownMethod)
@@ -55,19 +55,23 @@ extension SimulatedChain {
 
     // MARK: Calls
 
-    private func output(_ arguments: Arguments) throws -> [UInt8] {
+    private mutating func output(_ arguments: Arguments) throws -> [UInt8] {
         let call = try CallRequest(arguments)
-        switch (call.to?.bytes ?? [], Array(call.data.prefix(4))) {
-        case (TestToken.address, TestToken.balanceOf):
-            return try state(of: TestToken.holder(in: call.data), arguments).usdc.word
-        case (TestToken.address, TestToken.decimals):
-            return Amount(UInt64(TestAsset.usdc.decimals)).word
-        case (TestToken.address, TestToken.symbol):
-            let symbol = Array(TestAsset.usdc.rawValue.utf8)
+        switch (TestAsset.token(at: call.to?.bytes ?? []), Array(call.data.prefix(4))) {
+        case (let token?, TestToken.balanceOf):
+            let holder = try TestToken.holder(in: call.data)
+            let balance = try state(of: holder, arguments)[token]
+            let block = try blockNumber(arguments.optional(1))
+            recordRead(ofBalanceOf: holder, at: block)
+            return balance.word
+        case (let token?, TestToken.decimals):
+            return Amount(UInt64(token.decimals)).word
+        case (let token?, TestToken.symbol):
+            let symbol = Array(token.symbol.utf8)
             let padding = [UInt8](repeating: 0, count: 32 - symbol.count)
             return Amount(32).word + Amount(UInt64(symbol.count)).word + symbol + padding
         default:
-            return try simulate(call, arguments).asset == .usdc ? Amount(1).word : []
+            return try simulate(call, arguments).asset == .eth ? [] : Amount(1).word
         }
     }
 
@@ -79,10 +83,8 @@ extension SimulatedChain {
     private func simulate(_ call: CallRequest, _ arguments: Arguments) throws -> TestTransfer {
         let transfer = try TestTransfer(to: call.to, value: call.value, data: call.data)
         guard try state(of: call.from, arguments)[transfer.asset] < transfer.amount else { return transfer }
-        switch transfer.asset {
-        case .eth: throw NodeError("insufficient funds for transfer")
-        case .usdc: throw NodeError("execution reverted: ERC20: transfer amount exceeds balance", code: .reverted)
-        }
+        if transfer.asset == .eth { throw NodeError("insufficient funds for transfer") }
+        throw NodeError("execution reverted: ERC20: transfer amount exceeds balance", code: .reverted)
     }
 
     // MARK: Transactions and blocks
@@ -91,6 +93,11 @@ extension SimulatedChain {
         let transaction = try VerifiedTransaction(bytes)
         try submit(transaction)
         return transaction.hash
+    }
+
+    private mutating func fund(_ arguments: Arguments) throws -> [UInt8] {
+        let outcome = try FundingOutcome(funding: arguments)
+        return try fund(TestTransfer(funding: arguments, outcome: outcome), outcome: outcome)
     }
 
     private func transaction(_ hash: [UInt8]) -> JSONValue {
@@ -122,13 +129,19 @@ extension SimulatedChain {
         return history.block(number)?.json(parent: history.block(number - 1), isFull: isFull) ?? .null
     }
 
-    private func logs(_ request: JSONBody) throws -> [JSONValue] {
+    private mutating func logs(_ request: JSONBody) throws -> [JSONValue] {
         let filter = try LogFilter(request)
         let (first, last) = try (blockNumber(request["fromBlock"]), blockNumber(request["toBlock"]))
         guard first <= last else { throw NodeError("invalid block range params", code: .invalidParameters) }
-        return history.storedBlocks(in: first...last).flatMap { block -> [JSONValue] in
-            guard let receipt = block.receipt, let topics = receipt.topics, filter.matches(topics) else { return [] }
-            return receipt.logs(in: block)
+        guard last <= history.head else {
+            throw NodeError("block range extends beyond current head block", code: .invalidParameters)
         }
+        var logs: [JSONValue] = []
+        for block in history.storedBlocks(in: first...last) {
+            guard let receipt = block.receipt, let event = receipt.event, filter.matches(event.contract, event.topics)
+            else { continue }
+            if !omitsEvent(of: receipt.transaction.hash) { logs += receipt.logs(in: block) }
+        }
+        return logs
     }
 }
