@@ -49,10 +49,14 @@ package struct WatchStatus: APIObject {
 package struct ChainStatus: APIObject {
     package var scan = ReportedScan()
     package var problem: String?
+    package var hasChangedBlock = false
+    package var unverifiedCount: Int64 = 0
     package var uncreditedCount: Int64 = 0
     package var oldestUncredited: String?
     package var heldCount: Int64 = 0
     package var unsweptCount: Int64 = 0
+    package var oldestDue: String?
+    package var aboveBudgetCount: Int64 = 0
     package var unexplainedCount: Int64 = 0
     package var unexplainedWallets: [String] = []
     package var sweepWaits: [SweepWait] = []
@@ -60,10 +64,16 @@ package struct ChainStatus: APIObject {
     package static let members: [Member<Self>] =
         ReportedScan.members.map { $0.inside(\Self.scan) } + [
             Member(\.problem, "error", Text().optional, "Why the scan doesn't advance."),
+            Member(
+                \.hasChangedBlock, "block_changed", TrueOrAbsent(), "Whether the last read block's hash has changed."),
+            Member(\.unverifiedCount, "unverified", Forms.count, "How many stored deposits and addresses look forged."),
             Member(\.uncreditedCount, "received", Forms.count, "How many deposits wait for the backend."),
             Member(\.oldestUncredited, "oldest_received", Forms.time.optional, "When the oldest of them was mined."),
             Member(\.heldCount, "held", Forms.count, "How many deposits are held."),
             Member(\.unsweptCount, "credited", Forms.count, "How many deposits are credited, but not swept."),
+            Member(\.oldestDue, "sweep_due_since", Forms.time.optional, "Since when the oldest sweep has been due."),
+            Member(
+                \.aboveBudgetCount, "above_budget", Forms.count, "How many deposits exceed a whole budget for sweeps."),
             Member(\.unexplainedCount, "unexplained", Forms.count, "How many balances their transfers don't explain."),
             Member(\.unexplainedWallets, "unexplained_data", List(Text()), "The seed data of up to 100 such wallets."),
             Member(\.sweepWaits, "sweep_waits", List(Nested<SweepWait>()), "Why sweeps that are due haven't begun."),
