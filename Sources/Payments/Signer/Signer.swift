@@ -71,8 +71,8 @@ package struct Signer: Sendable {
         } else {
             webhook = nil
         }
-        health = paymentCalls.map { [credentials] in
-            HealthWatch($0.payments, webhook: options.webhook, copier: copier) {
+        health = paymentCalls.map { [credentials, deposits] in
+            HealthWatch($0.payments, webhook: options.webhook, copier: copier, deposits: deposits) {
                 credentials.certificate?.current.expiry
             }
         }

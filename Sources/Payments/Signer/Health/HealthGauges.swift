@@ -17,6 +17,7 @@ struct HealthGauges {
             "renclave_signer_sender", ("signer", payments.signerName), if: health.role == .sender,
             help: "1 while this signer sends from its journal. A standby has the same label as its sender.")
         if let figures { add(figures) }
+        if let deposits = health.deposits { add(deposits) }
         let short = Set(payments.chains.flatMap(\.shortPayers))
         for address in Set(payments.accounts.map(\.payer.address)) {
             let label = ("address", address.description)
@@ -76,6 +77,41 @@ struct HealthGauges {
         set(
             "renclave_signer_undelivered_events", to: Double(count),
             help: "The number of events that the webhook hasn't acknowledged yet.")
+    }
+
+    private func add(_ deposits: DepositHealth) {
+        set(
+            "renclave_signer_deposits_highest_known", if: deposits.status.warning == nil,
+            help: "0 while the backend doesn't send its highest number, or sends one below a funded address.")
+        for chain in deposits.chains {
+            let (label, status) = (("chain", chain.name), chain.status)
+            if let behind = chain.behind {
+                set(
+                    "renclave_signer_deposits_behind_seconds", label, to: behind / .seconds(1),
+                    help: "The age of the last final block that was read for deposits.")
+            }
+            set(
+                "renclave_signer_deposits_scan_failing", label, if: status.problem != nil,
+                help: "1 while the signer can't read the chain's deposits.")
+            set(
+                "renclave_signer_deposits_block_changed", label, if: status.hasChangedBlock,
+                help: "1 while the scan has stopped, because the hash of a final block has changed.")
+            set(
+                "renclave_signer_deposits_oldest_uncredited_seconds", label, to: chain.oldestUncredited / .seconds(1),
+                help: "The longest that a deposit has been waiting for the backend to credit or hold it, or 0.")
+            set(
+                "renclave_signer_deposits_oldest_unswept_seconds", label, to: chain.oldestDue / .seconds(1),
+                help: "The longest that an address has had enough credited money for a sweep, or 0.")
+            set(
+                "renclave_signer_deposits_unexplained", label, to: Double(status.unexplainedCount),
+                help: "The number of balances on deposit addresses that their transfers don't add up to.")
+            set(
+                "renclave_signer_deposits_unverified", label, to: Double(status.unverifiedCount),
+                help: "The number of deposits and addresses in the journal that have failed verification.")
+            set(
+                "renclave_signer_deposits_above_budget", label, to: Double(status.aboveBudgetCount),
+                help: "The number of unswept deposits that exceed a whole budget for sweeps.")
+        }
     }
 
     private func set(_ name: String, _ label: (String, String)? = nil, if isTrue: Bool, help: String) {

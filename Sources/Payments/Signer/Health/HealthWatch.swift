@@ -21,22 +21,25 @@ actor HealthWatch {
     private let payments: Payments
     private let webhook: [UInt8]?
     private let copier: LogCopier?
+    private let deposits: (any DepositService)?
     private let certificateExpiry: @Sendable () -> Moment?
     private var gateway = GatewayPulse()
     private var gatewayProbes = 0
     private var nodes: [NodePulse]
     /// If the journal can't be read, its last figures stay.
     private var figures: JournalFigures?
+    private var depositHealth: DepositHealth?
     private var waits = WaitingTimes()
     private var lasting = LastingProblems()
 
     init(
-        _ payments: Payments, webhook: WebhookTarget?, copier: LogCopier?,
+        _ payments: Payments, webhook: WebhookTarget?, copier: LogCopier?, deposits: (any DepositService)?,
         certificateExpiry: @escaping @Sendable () -> Moment?
     ) {
         self.payments = payments
         self.webhook = webhook?.digest
         self.copier = copier
+        self.deposits = deposits
         self.certificateExpiry = certificateExpiry
         nodes = payments.chains.map { NodePulse(expectsBlocks: $0.context.options.confirmations != 1) }
     }
@@ -80,6 +83,7 @@ actor HealthWatch {
             figures = read
             waits.record(read.waiting, at: payments.clock.now)
         }
+        await measureDeposits()
         let now = payments.clock.now
         var health = SignerHealth(
             role: payments.role, gateway: gateway.trouble, chains: chains.indices.map { chain(at: $0, now) })
@@ -91,10 +95,19 @@ actor HealthWatch {
             now.milliseconds - $0.milliseconds
         }.map { .milliseconds($0) }
         health.isCopyBehind = copier?.isBehind ?? false
+        health.deposits = depositHealth
         health.freeBytes = journal.freeBytes
         health.certificateLife = certificateExpiry().map { .milliseconds($0.milliseconds - now.milliseconds) }
         lasting.record(health.problems, at: now)
         return health
+    }
+
+    /// Only the signer that sends watches. If its status can't be read, the last one stays, and its times get older.
+    private func measureDeposits() async {
+        guard let deposits, payments.journal.term != nil else { return depositHealth = nil }
+        let read = try? await deposits.status()
+        guard let status = read ?? depositHealth?.status else { return }
+        depositHealth = DepositHealth(status, after: depositHealth, at: payments.clock.now)
     }
 
     private func chain(at place: Int, _ now: Moment) -> SignerHealth.Chain {

@@ -42,6 +42,8 @@ struct SignerHealth: Sendable {
     var freeBytes: Int64?
     /// nil without TLS.
     var certificateLife: Duration?
+    /// nil unless it watches deposits.
+    var deposits: DepositHealth?
 
     var reachesGateway: Bool { gateway != .gatewayUnreachable && gateway != .tokenRefused }
 
@@ -69,11 +71,11 @@ struct SignerHealth: Sendable {
             if chain.oldestWait > Self.longestWait { own.insert(.paymentsLate) }
             problems.formUnion(own.map { HealthProblem(kind: $0, chain: chain.name) })
         }
-        return problems
+        return problems.union(deposits?.problems ?? [])
     }
 }
 
-/// What stops payments, or soon will. Reports carry the raw values.
+/// What stops payments or deposits, or soon will. Reports carry the raw values.
 enum Trouble: String, Sendable {
     case gatewayUnreachable = "gateway_unreachable"
     case tokenRefused = "token_refused"
@@ -94,6 +96,14 @@ enum Trouble: String, Sendable {
     case eventsLate = "events_late"
     case diskLow = "disk_low"
     case certificateExpires = "certificate_expires"
+    case highestUnknown = "highest_unknown"
+    case finalBlockChanged = "final_block_changed"
+    case depositsBehind = "deposits_behind"
+    case depositsUnverified = "deposits_unverified"
+    case depositsUnexplained = "deposits_unexplained"
+    case depositsUncredited = "deposits_uncredited"
+    case depositsUnswept = "deposits_unswept"
+    case depositAboveBudget = "deposit_above_budget"
 }
 
 /// A trouble, and where it is.
@@ -129,6 +139,16 @@ struct HealthProblem: Hashable, Sendable {
         case .diskLow: "The journal's disk has less than 256 MiB left. Free up space before payments stop."
         case .certificateExpires:
             "The signer's TLS certificate has less than 14 days left. Renew it."
+        case .highestUnknown:
+            "The backend isn't sending its highest customer number, or sends too low a one. Run renclave deposits."
+        case .finalBlockChanged: "A final block on \(chain) has changed, so deposits have stopped. Check the node."
+        case .depositsBehind: "The signer isn't reading new deposits on \(chain). Run renclave deposits."
+        case .depositsUnverified:
+            "A deposit or an address on \(chain) failed verification. Someone may have changed the journal."
+        case .depositsUnexplained: "A deposit address on \(chain) has an unexplained balance. Run renclave deposits."
+        case .depositsUncredited: "The backend hasn't credited a deposit on \(chain). Check that it's running."
+        case .depositsUnswept: "A sweep on \(chain) has been waiting for six hours. Run renclave deposits."
+        case .depositAboveBudget: "A deposit on \(chain) exceeds the budget for sweeps. Run renclave deposits."
         }
     }
 }

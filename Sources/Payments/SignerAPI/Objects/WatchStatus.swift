@@ -68,7 +68,7 @@ package struct ChainStatus: APIObject {
                 \.hasChangedBlock, "block_changed", TrueOrAbsent(), "Whether the last read block's hash has changed."),
             Member(\.unverifiedCount, "unverified", Forms.count, "How many stored deposits and addresses look forged."),
             Member(\.uncreditedCount, "received", Forms.count, "How many deposits wait for the backend."),
-            Member(\.oldestUncredited, "oldest_received", Forms.time.optional, "When the oldest of them was mined."),
+            Member(\.oldestUncredited, "oldest_received", Forms.time.optional, "When the oldest of them was offered."),
             Member(\.heldCount, "held", Forms.count, "How many deposits are held."),
             Member(\.unsweptCount, "credited", Forms.count, "How many deposits are credited, but not swept."),
             Member(\.oldestDue, "sweep_due_since", Forms.time.optional, "Since when the oldest sweep has been due."),
