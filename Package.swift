@@ -158,7 +158,7 @@ let gateway: [Target] = [
 /// What the tool's parts share.
 let client: [Target] = [
     .module("Client/QuotedText", ["TextFormats"]),
-    .module("Client/ChainNaming", ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
+    .module("Client/ChainNaming", ["Chains", "Contract", "Intent", "Networks", "Primitives", "TextFormats"]),
     .module("Client/PassphraseHash", ["CSodium", "Primitives", "Quorum"]),
     .module(
         "Client/Session",
@@ -239,6 +239,7 @@ let payments: [Target] = [
             "ChainNaming", "Decimals", "Intent", "Networks", "Primitives", "Protocol", "QuotedText", "RuleAnalysis",
             "Session", "SignerAPI", "Tables", "TextFormats",
         ]),
+    .module("Payments/DepositBook", ["ChainNaming", "Contract", "Intent", "TextFormats"]),
     .module("Payments/Timing", ["TextFormats"], optimized: .keepingActorHops),
     .module("Payments/NodeCache", ["SignerAPI", "TextFormats"], optimized: .keepingActorHops),
     .module(
