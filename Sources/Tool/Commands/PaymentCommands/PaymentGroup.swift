@@ -10,8 +10,9 @@ extension CommandGroup {
         CommandGroup(
             name: "Payment",
             subcommands: [
-                SendCommand.self, PaymentsCommand.self, BalanceCommand.self, SweepCommand.self, WalletCommand.self,
-                SignerCommand.self, BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self,
+                SendCommand.self, PaymentsCommand.self, BalanceCommand.self, DepositsCommand.self, SweepCommand.self,
+                WalletCommand.self, SignerCommand.self, BitcoinSignerCommand.self, CallerCommand.self,
+                ProfileCommand.self,
             ])
     }
 }

@@ -50,7 +50,7 @@ package struct RenclaveCommand: ShortHelpCommand {
 /// The tool as its main help page shows it. It never parses a command line.
 private struct EverydayCommands: ParsableCommand {
     private static let names: Set<String?> = [
-        "send", "payments", "balance", "sweep", "wallet", "signer", "sandbox", "demo", "inbox", "console", "freeze",
+        "send", "payments", "balance", "deposits", "wallet", "signer", "sandbox", "demo", "inbox", "console", "freeze",
         "unfreeze", "rules", "budget", "join", "unlock", "status", "doctor", "audit", "server",
     ]
 

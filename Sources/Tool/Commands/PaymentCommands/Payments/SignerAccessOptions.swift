@@ -154,11 +154,15 @@ struct SignerURLOptions: ParsableArguments {
 
     /// nil if no signer is named.
     func client(patience: NodePatience? = nil, in session: CommandSession) throws(CommandFailure) -> SignerClient? {
+        try remote(in: session).map { SignerClient($0, patience: patience ?? session.patience(.standstill)) }
+    }
+
+    /// nil if no signer is named.
+    func remote(in session: CommandSession) throws(CommandFailure) -> RemoteSigner? {
         guard let url = signer ?? session.environment(Self.variable).flatMap({ $0.isEmpty ? nil : $0 }) else {
             return nil
         }
-        let signer = try RemoteSigner(url: url, from: signer == nil ? Self.variable : "--signer", in: session)
-        return SignerClient(signer, patience: patience ?? session.patience(.standstill))
+        return try RemoteSigner(url: url, from: signer == nil ? Self.variable : "--signer", in: session)
     }
 }
 
