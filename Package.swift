@@ -373,7 +373,7 @@ let tool: [Target] = [
         [
             "Attestation", "CChildProcess", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
             "Members", "NodeAccess", "Protocol", "Quorum", "QuotedText", "SandboxChain", "SecretMemory", "Session",
-            "Signer", "TextFormats", .argumentParser, .subprocess, .systemPackage,
+            "Signer", "SignerAPI", "SignerClient", "TextFormats", .argumentParser, .subprocess, .systemPackage,
         ], optimized: .never),
     .module("Tool/CChildProcess"),
     .module(

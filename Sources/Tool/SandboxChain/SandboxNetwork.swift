@@ -9,8 +9,11 @@ package enum SandboxNetwork {
     package static let chainID: UInt64 = 31337
     /// The address of the test token, which has 6 decimals.
     package static let usdc = "0x2118DA6217Fa5a0C44619cD8C062Fc7B441bC9a2"
-    /// The options with which `renclave signer` reports every outcome within seconds.
-    package static let signerOptions = ["--resend-after", "1", "--stuck-after", "\(stuckAfterSeconds)"]
+    /// The options with which `renclave signer` reports every outcome and every deposit within seconds.
+    package static let signerOptions = [
+        "--resend-after", "1", "--stuck-after", "\(stuckAfterSeconds)", "--deposits-round", "1", "--deposits-check",
+        "5",
+    ]
 
     static let stuckAfterSeconds: Int64 = 3
     /// Another contract that calls itself USDC. The rules don't list it.

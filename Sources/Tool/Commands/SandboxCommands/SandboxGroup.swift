@@ -22,9 +22,11 @@ struct SandboxCommand: ParsableCommand {
         examples: [
             "renclave sandbox", "renclave sandbox -- npm test",
             "renclave sandbox -- renclave send 25 USDC --to Succeeds --id T-1 --yes", "renclave sandbox approve T-2",
+            "renclave sandbox deposit 42 100 USDC",
         ],
         subcommands: [
-            SandboxStartCommand.self, SandboxApproveCommand.self, SandboxRejectCommand.self, SandboxFundCommand.self,
+            SandboxStartCommand.self, SandboxApproveCommand.self, SandboxRejectCommand.self,
+            SandboxDepositCommand.self, SandboxFundCommand.self,
         ],
         defaultSubcommand: SandboxStartCommand.self)
 }

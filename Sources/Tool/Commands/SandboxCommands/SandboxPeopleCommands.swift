@@ -45,7 +45,7 @@ struct SandboxRejectCommand: SandboxOnlyCommand {
 /// `renclave sandbox fund`
 struct SandboxFundCommand: SandboxOnlyCommand {
     static let configuration = CommandConfiguration(
-        commandName: "fund", abstract: "Send test money to an address, as a customer would.",
+        commandName: "fund", abstract: "Send test money to any address.",
         examples: ["renclave sandbox fund 0x52908400098527886E0F7030069857D2E4169EE7 100 USDC"])
 
     @Argument(help: "The address that receives it.")
@@ -54,17 +54,12 @@ struct SandboxFundCommand: SandboxOnlyCommand {
     @Argument(help: "The amount, such as 100 USDC or 0.5 ETH. A plain number means USDC.")
     var amount: [String]
 
-    private var words: [String] { amount.flatMap { $0.split(separator: " ").map(String.init) } }
-
-    func validate() throws {
-        guard (1...2).contains(words.count) else { throw ValidationError("Write the amount like 100 USDC.") }
-    }
+    func validate() throws { _ = try TestMoney(amount) }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let faucet = Faucet(node: session.environment("RENCLAVE_NODE") ?? "")
-        let symbol = words.dropFirst().first ?? "USDC"
-        try await faucet.send(words[0], symbol, to: address)
-        try session.output.lines(["Sent \("\(words[0]) \(symbol)".withThousands) to \(address) in the sandbox."])
+        let money = try TestMoney(amount)
+        try await Faucet(in: session).send(money.quantity, money.symbol, to: address)
+        try session.output.lines(["Sent \(money.text) to \(address) in the sandbox."])
         return .done
     }
 }

@@ -36,7 +36,7 @@ struct SandboxStartCommand: SandboxStartingCommand {
     @Option(help: ArgumentHelp("The console's port. (default: a free one)", valueName: "number"))
     var consolePort: UInt16?
 
-    @Option(help: ArgumentHelp("Post each payment update to this URL.", valueName: "url"))
+    @Option(help: ArgumentHelp("Post each event to this URL.", valueName: "url"))
     var webhook: String?
 
     @Option(help: ArgumentHelp("Ask your program at this URL before each payment.", valueName: "url"))
@@ -152,6 +152,7 @@ struct SandboxStartCommand: SandboxStartingCommand {
             #"  curl \#(sandbox.signerURL)payments --json '{"id":"T-1","to":"Succeeds","amount":"25 USDC"}'"#,
             "  \(tool) send 25 USDC --to Succeeds --id T-2 --yes",
             "", "If a payment waits for approval, play the members:", "", "  \(tool) sandbox approve PAYMENT_ID",
+            "", "To make a customer's deposit:", "", "  \(tool) sandbox deposit 42 100 USDC",
             "", "For your own program, put the signer's URL in RENCLAVE_SIGNER.",
             "Other commands work with the same prefix. See docs/start/sandbox.md. Press Ctrl-C to stop.",
         ]

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CommandKit
 import GatewayAccess
 import HTTPClient
+import SandboxChain
 import Session
 import TextFormats
 
@@ -11,10 +13,14 @@ struct Faucet {
     let node: String
 
     /// - Parameter amount: in whole units, such as `12.5`.
-    func send(_ amount: String, _ symbol: String, to address: String) async throws(CommandFailure) {
+    /// - Returns: the transaction's ID.
+    @discardableResult
+    func send(
+        _ amount: String, _ symbol: String, to address: String, outcome: FundingOutcome = .arrives
+    ) async throws(CommandFailure) -> String {
         let call = JSONValue.fields([
             "jsonrpc": .string("2.0"), "id": .number(1), "method": .string("sandbox_fund"),
-            "params": .array([address, symbol, amount].map(JSONValue.string)),
+            "params": .array([address, symbol, amount, outcome.rawValue].map(JSONValue.string)),
         ])
         let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1 << 16)
         defer { http.closeIdleConnections() }
@@ -25,6 +31,12 @@ struct Faucet {
             let response = try? JSONValue(parsing: reply.body)
         else { throw stopped }
         if let refusal = response.member("error")?.text("message") { throw .failed(refusal) }
-        guard response.text("result") != nil else { throw stopped }
+        guard let transaction = response.text("result") else { throw stopped }
+        return transaction
     }
+}
+
+extension Faucet {
+    /// That of the sandbox in which a command runs.
+    init(in session: CommandSession) { self.init(node: session.environment("RENCLAVE_NODE") ?? "") }
 }

@@ -47,7 +47,7 @@ struct SandboxPlan {
                 "signer", SandboxRules.wallet, "--listen", "127.0.0.1:\(signerPort)", "--max-fee",
                 SandboxRules.maximumFee,
             ]
-            + SandboxNetwork.signerOptions + choices.signerOptions
+            + SandboxRules.depositOptions + SandboxNetwork.signerOptions + choices.signerOptions
     }
 
     /// The whole environment of the tool.

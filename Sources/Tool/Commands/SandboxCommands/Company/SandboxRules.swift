@@ -16,6 +16,12 @@ enum SandboxRules {
     static let ceiling = "200000"
     static let balance = "1000000"
     static let maximumFee = "0.01 ETH"
+    /// In whole USDC.
+    static let minimumDeposit = "1"
+    /// The options with which the signer watches the wallets of the rule for sweeps. No deposit starts as held.
+    static let depositOptions = [
+        "--deposits-since", "2000-01-01", "--min-deposit", "\(minimumDeposit) USDC", "--sweep-at", "10 USDC",
+    ]
 
     private static let fee = #""max_fee": "\#(maximumFee)""#
     private static let transfer = #""contract": "USDC", "method": "transfer(address,uint256)", \#(fee)"#
