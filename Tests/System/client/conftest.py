@@ -3,47 +3,12 @@
 """Each test has its own instance with a budget, and its own signer, journal, wallet and chain."""
 
 import json
-import os
-import shutil
-import subprocess
 
 import pytest
-from client_trial import ThriftyOffice
-from http_double import Hangup, JSONServer
-from instances import PATIENCE, ROOT, ask
-from needs import lacks_tool
+from client_trial import Front, ThriftyOffice
+from http_double import JSONServer
+from node_project import installed_client
 from payer import Payer
-
-PRELUDE = """
-import * as client from "renclave-client";
-const given = JSON.parse(process.argv[2]);
-const signer = given.url && new client.Signer(given.url);
-const failure = (call) => (async () => call())().then(() => null, (error) => ({ ...error, name: error.name,
-  message: error.message }));
-"""
-
-
-class Project:
-    """A folder in which only the packed TypeScript client is installed."""
-
-    def __init__(self, folder):
-        self.folder, self.package = folder, folder / "node_modules/renclave-client"
-
-    def command(self, *words, stdin="", **environment):
-        environment |= {"PATH": os.environ["PATH"], "HOME": str(self.folder)}
-        ran = subprocess.run(words, cwd=self.folder, env=environment, capture_output=True, text=True, check=False,
-                             input=stdin, timeout=5 * PATIENCE)
-        assert ran.returncode == 0, ran.stdout + ran.stderr
-        return ran.stdout
-
-    def npm(self, *words):
-        return self.command("npm", *words, "--offline", "--no-audit", "--no-fund", "--no-update-notifier")
-
-    def run(self, body, /, **given):
-        """Return what the body of an async function returns. It can use the names of PRELUDE."""
-        code = f"{PRELUDE}console.log(JSON.stringify(await (async () => {{ {body} }})() ?? null));"
-        # With --eval, Node 18 would define a global `crypto`, which a program in a file doesn't have.
-        return json.loads(self.command("node", "--input-type=module", "-", json.dumps(given), stdin=code))
 
 
 class Scripted(JSONServer):
@@ -60,40 +25,9 @@ class Scripted(JSONServer):
         return status, json.dumps(response).encode()
 
 
-class Front(JSONServer):
-    """Keeps one URL for a payer's signer across restarts. It loses the next `losses` responses to a POST or a poll."""
-
-    def __init__(self, payer):
-        super().__init__()
-        self.payer, self.calls, self.losses = payer, [], 0
-
-    def answer(self, method, path, _headers, body):
-        signer = self.payer.signer
-        self.calls.append((method, path, json.loads(body or "null")))
-        status, _, answer = ask(signer.port, method, signer.path + path[1:], body or None)
-        if self.losses and (method == "POST" or path.startswith("/events")):
-            self.losses -= 1
-            raise Hangup
-        if not status:
-            raise Hangup
-        return status, answer
-
-
 @pytest.fixture(scope="module")
 def typescript(once):
-    """Compiled in strict mode, packed and installed once in a run."""
-    if missing := [tool for tool in ("node", "npm", "tsc") if not shutil.which(tool)]:
-        lacks_tool(f"{missing[0]} is missing")
-
-    def install(folder):
-        ignored = shutil.ignore_patterns("dist", "node_modules", "*.tgz")
-        source = Project(shutil.copytree(ROOT / "clients/typescript", folder / "source", ignore=ignored))
-        source.npm("pack")
-        (folder / "project").mkdir()
-        (folder / "project/package.json").write_text('{"type": "module"}')
-        Project(folder / "project").npm("install", *source.folder.glob("*.tgz"))
-
-    return Project(once("typescript", install) / "project")
+    return installed_client(once)
 
 
 @pytest.fixture

@@ -6,11 +6,13 @@ import re
 
 import pytest
 import renclave_client as client
+from client_trial import DEPOSIT
 from payer import ANN
 
 TERMS = {"id": "a", "to": "Acme", "amount": "1 USDC", "note": "März", "chain": "base", "list": "May"}
 MINED = {"state": "mined", "final": True, "chain_id": "1", "from": "A", "confirmations": 2}
-ANY_RESPONSE = MINED | {
+ANY_RESPONSE = DEPOSIT | MINED | {
+    "deposits": [DEPOSIT], "highest": 7,
     "address": "A", "jsonrpc": "2.0", "result": ["A"], "totals": [], "budgets": [], "balances": [],
     "payments": [MINED | TERMS | {"outcome": "too_late"}],
     "events": [{"id": "2", "type": "payment.mined", "timestamp": "", "data": MINED}]}
@@ -23,9 +25,14 @@ CALLS = {
     "cancel": (["a"], {}),
     "cancel_list": ([], {"list": "May", "payments": [{"id": "a", "to": "Acme", "amount": "1 USDC"}]}),
     "check": ([], TERMS),
+    "credit": (["dep_1"], {}),
+    "deposit": (["dep_1"], {}),
     "deposit_address": (["42"], {"chain": "tron", "type": "customer"}),
+    "deposits": ([], {"state": "received", "highest": 0, "number": 4, "transaction_id": "0x1"}),
     "events": ([], {"after": "1", "limit": 5}),
     "follow_events": ([], {"after": "1"}),
+    "highest_watched": ([], {}),
+    "hold": (["dep_1"], {}),
     "pay": ([], TERMS),
     "payment": (["ü/"], {}),
     "payments": ([], {"state": "sent", "before": 9, "limit": 5}),
@@ -33,6 +40,7 @@ CALLS = {
     "sign": ([], {"chain": "ethereum", "typed_data": {}, "path": "m/1", "note": "March", "payment_id": "a",
                   "replaces_expired": "AA=="}),
     "wait": (["a"], {"confirmations": 2, "final": True}),
+    "watched_address": ([42], {"chain": "base"}),
 }
 FOR_JAVASCRIPT_LIBRARIES = {"provider", "solanaSigner"}
 
@@ -53,7 +61,7 @@ def test_each_call_sends_the_same_requests_in_both_clients(typescript, scripted,
     python, node = scripted((200, ANY_RESPONSE)), scripted((200, ANY_RESPONSE))
     for name, (arguments, options) in CALLS.items():
         result = getattr(client.Signer(python.url, wallet=wallet), name)(*arguments, **options)
-        if name == "follow_events":
+        if name in ("deposits", "follow_events"):
             next(result)
     calls = [[camel_case(name), *arguments, {camel_case(key): value for key, value in options.items()}]
              for name, (arguments, options) in CALLS.items()]

@@ -10,10 +10,14 @@ import urllib.parse
 import pytest
 import renclave_client as client
 from payer import ANN, Payer, PayoutOffice
+from renclave_client.deposits import DepositState
 from renclave_client.errors import KINDS
 from renclave_client.results import State
 
 TERMS = {"id": "a", "to": ANN, "amount": "1 USDC", "note": "March", "chain": "base", "list": "May"}
+PATHS = {"/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
+         "/payments/{}", "/payments/{}/cancel", "/lists/cancel", "/deposit_addresses/{}", "/deposit_watch", "/deposits",
+         "/deposits/{}", "/deposits/{}/credit", "/deposits/{}/hold"}
 
 
 @pytest.fixture(scope="module")
@@ -47,7 +51,7 @@ def require_described(document, calls):
     paths = set()
     for method, target, body in calls:
         parts = urllib.parse.urlsplit(target)
-        path = re.sub(r"(%\w\w)+", "{}", parts.path)
+        path = re.sub(r"(%\w\w)+|\d+$", "{}", parts.path)
         item = {re.sub(r"\{\w+\}", "{}", name): each for name, each in document["paths"].items()}[path]
         operation = item[method.lower()]
         parameters = [resolved(document, each) for each in item.get("parameters", []) + operation.get("parameters", [])]
@@ -68,14 +72,15 @@ def test_every_call_of_the_python_client_is_described(document, payer, front):
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
                  lambda: signer.cancel("a"), lambda: signer.payments(state="sent", before=9, limit=1),
                  lambda: signer.cancel_list(list="May", payments=[TERMS]),
+                 lambda: signer.watched_address(42, chain="base"), signer.highest_watched, lambda: signer.deposit("a"),
+                 lambda: [*signer.deposits(state="received", highest=9, number=1, transaction_id="0x1")],
+                 lambda: signer.credit("a"), lambda: signer.hold("a"),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()
     assert sum(bool(body and body.get("correct") and body["send_again"] and body["require_approvals"])
                for *_, body in front.calls) == 1
-    assert require_described(document, front.calls) == {
-        "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
-        "/payments/{}", "/payments/{}/cancel", "/lists/cancel"}
+    assert require_described(document, front.calls) == PATHS
 
 
 def test_every_call_of_the_typescript_client_is_described(document, typescript, payer, front):
@@ -86,30 +91,39 @@ def test_every_call_of_the_typescript_client_is_described(document, typescript, 
           () => signer.payments({ state: "sent", before: 9, limit: 1 }), () => signer.events({ after: "1", limit: 1 }),
           () => signer.sign({ chain: "ethereum", message: "Hello", note: "March", paymentId: "b" }),
           () => signer.cancelList({ list: "May", payments: [{ id: "c", to: "Ann", amount: "1 ETH" }] }),
+          () => signer.watchedAddress(42, { chain: "base" }), () => signer.highestWatched(), () => signer.deposit("a"),
+          () => signer.deposits({ state: "received", highest: 9, number: 1, transactionId: "0x1" }).next(),
+          () => signer.credit("a"), () => signer.hold("a"),
           () => signer.provider().request({ method: "eth_accounts" }),
         ]) await failure(call);""", url=front.url,
                    terms=TERMS | {"from": payer.address, "requireApprovals": True, "sendAgain": True, "correct": True})
     assert sum(bool(body and body.get("correct") and body["send_again"] and body["require_approvals"])
                for *_, body in front.calls) == 1
-    assert require_described(document, front.calls) == {
-        "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
-        "/payments/{}", "/payments/{}/cancel", "/lists/cancel"}
+    assert require_described(document, front.calls) == PATHS
 
 
-@pytest.mark.parametrize(("name", "interface"), [("Payment", "Payment"), ("Event", "PaymentEvent")])
-def test_the_types_have_exactly_the_described_fields(document, typescript, name, interface):
-    described, fields = schema(document, name), dataclasses.fields(getattr(client, name))
-    python = {field.name.replace("sender", "from"): field.default is dataclasses.MISSING for field in fields}
-    source = (typescript.package / "dist/results.d.ts").read_text()
-    declared = re.findall(r"(?m)^ +(\w+)(\??):", re.search(rf"(?ms)^export interface {interface} .*?^}}", source)[0])
+def declarations(typescript):
+    return "".join((typescript.package / f"dist/{name}.d.ts").read_text() for name in ("results", "deposits"))
+
+
+@pytest.mark.parametrize(("name", "kind", "interface"), [
+    ("Payment", client.Payment, "Payment"), ("Event", client.Event, "PaymentEvent"),
+    ("Deposit", client.Deposit, "Deposit"), ("DepositAddress", client.WatchedAddress, "WatchedAddress")])
+def test_the_types_have_exactly_the_described_fields(document, typescript, name, kind, interface):
+    described, fields = schema(document, name), dataclasses.fields(kind)
+    python = {re.sub("senders?", "from", field.name): field.default is dataclasses.MISSING for field in fields}
+    source = re.search(rf"(?ms)^export interface {interface} .*?^}}", declarations(typescript))[0]
+    declared = re.findall(r"(?m)^ {4}(\w+)(\??):", source)
     assert set(python) == set(dict(declared)) == set(described["properties"])
     assert {field for field, is_required in python.items() if is_required} <= set(described["required"])
     assert {field for field, optional in declared if not optional} <= set(described["required"])
 
 
-def test_the_types_have_exactly_the_described_states(document, typescript):
-    declared = re.search(r"type State =([^;]*)", (typescript.package / "dist/results.d.ts").read_text())[1]
-    assert set(State.__args__) == set(re.findall(r"\w+", declared)) == values(document, "Payment", "state")
+@pytest.mark.parametrize(("name", "states", "alias"), [
+    ("Payment", State, "State"), ("Deposit", DepositState, "DepositState")])
+def test_the_types_have_exactly_the_described_states(document, typescript, name, states, alias):
+    declared = re.search(rf"type {alias} =([^;]*)", declarations(typescript))[1]
+    assert set(states.__args__) == set(re.findall(r"\w+", declared)) == values(document, name, "state")
 
 
 def test_every_described_reason_has_its_own_error_in_both_clients(document, typescript):

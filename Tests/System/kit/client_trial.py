@@ -12,6 +12,9 @@ from payer import ANN, APPROVED, BEN, DOLLARS, SUBJECTS, TOKEN, PayoutOffice
 
 PACKAGE = ROOT / "clients/python"
 PLACE = {"chain": "ethereum", "chain_id": CHAIN_ID}
+DEPOSIT = {"id": "dep_1", "state": "received", "number": 42, "data": "42", "chain": "base", "chain_id": "8453",
+           "address": BEN, "amount": "9007199254.740993 USDC", "quantity": "9007199254.740993", "symbol": "USDC",
+           "token": TOKEN, "from": [ANN], "transaction_id": "0x1", "block": 9, "block_time": "2026-01-01T00:00:00Z"}
 
 
 def marked_code(page):
@@ -51,6 +54,25 @@ class Relay(JSONServer):
         status, _, answer = ask(self.signer.port, method, path, body or None)
         fault, self.fault = self.fault, None
         return fault() if fault else (status, answer)
+
+
+class Front(JSONServer):
+    """Keeps one URL for a payer's signer across restarts. It loses the next `losses` responses to a POST or a poll."""
+
+    def __init__(self, payer):
+        super().__init__()
+        self.payer, self.calls, self.losses = payer, [], 0
+
+    def answer(self, method, path, _headers, body):
+        signer = self.payer.signer
+        self.calls.append((method, path, json.loads(body or "null")))
+        status, _, answer = ask(signer.port, method, signer.path + path[1:], body or None)
+        if self.losses and (method == "POST" or path.startswith("/events")):
+            self.losses -= 1
+            raise Hangup
+        if not status:
+            raise Hangup
+        return status, answer
 
 
 def hang_up():

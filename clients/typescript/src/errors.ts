@@ -167,6 +167,40 @@ export class UnknownCursor extends RenclaveError {
     "and state, because event IDs may have changed.";
 }
 
+/** The signer doesn't watch deposits, or not on this chain. */
+export class NotWatched extends RenclaveError {
+  static override readonly reasons = ["not_watched"];
+  override readonly name = "NotWatched";
+  override readonly nextStep =
+    "Check the chain. Otherwise ask the operator to add a deposit rule, and to start the signer with " +
+    "--deposits-since.";
+}
+
+/** The signer's journal has no such deposit. A new journal may not have found it yet. */
+export class UnknownDeposit extends RenclaveError {
+  static override readonly reasons = ["unknown_deposit"];
+  override readonly name = "UnknownDeposit";
+  override readonly nextStep =
+    "Check the deposit's ID. If you have booked it, keep the booking: while it is unswept, it will be offered " +
+    "again with the same ID.";
+}
+
+/** The deposit's state doesn't allow the call, such as a hold after a credit. */
+export class DepositConflict extends RenclaveError {
+  static override readonly reasons = ["deposit_conflict"];
+  override readonly name = "DepositConflict";
+  override readonly nextStep =
+    "Look up the deposit. A credit can't be undone, so its money may be swept.";
+}
+
+/** The enclave's proof or the node doesn't confirm an address or a deposit in the journal. */
+export class DepositUnverified extends RenclaveError {
+  static override readonly reasons = ["deposit_unverified"];
+  override readonly name = "DepositUnverified";
+  override readonly nextStep =
+    "Do not book the deposit or show the address. Retry, and contact the operator if the problem persists.";
+}
+
 /** It may be paid. This isn't an `Unavailable`, so that code which gives up on that doesn't pay elsewhere. */
 export class OutcomeUnknown extends RenclaveError {
   static override readonly reasons: readonly string[] = ["outcome_unknown"];
@@ -216,7 +250,8 @@ export class Unavailable extends RenclaveError {
 const KINDS: readonly (typeof RenclaveError)[] = [
   InvalidRequest, NotAuthorized, NotPermitted, OverBudget, ApprovalRequired, Rejected, SigningStopped,
   InsufficientFunds, NodeRefused, IdConflict, PaymentClosed, CannotCancel, UnknownPayment, UnknownCursor,
-  OutcomeUnknown, OperatorNeeded, ForgedAnswer, Unavailable,
+  NotWatched, UnknownDeposit, DepositConflict, DepositUnverified, OutcomeUnknown, OperatorNeeded, ForgedAnswer,
+  Unavailable,
 ];
 
 /** The error for the body of a refusal. */

@@ -3,6 +3,8 @@
 
 // The package is built only as CommonJS, so `import` and `require` share one copy of each error class.
 
+export * from "./arguments.js";
+export * from "./deposits.js";
 export * from "./errors.js";
 export type { Provider, ProviderOptions } from "./provider.js";
 export * from "./results.js";

@@ -83,14 +83,16 @@ export interface CancelledRow {
 /** The `type` of the event after which you must send all unfinished payments again, with the same IDs. */
 export const JOURNAL_RESTORED = "journal.restored";
 
-/** A change of a payment's `state`, `final` or `request`, or the news that the journal has gone back in time. */
+/** A change of a payment's `state`, `final` or `request`, or news of a deposit or of the journal. */
 export interface PaymentEvent {
   /** The cursor to store once the event is handled. */
   id: string;
-  type: `payment.${State}` | typeof JOURNAL_RESTORED;
+  type: `payment.${State}` | "deposit.received" | "deposit.swept" | typeof JOURNAL_RESTORED;
   timestamp: string;
-  /** The payment at the time of the event. With `journal.restored`, it has no `id`. */
+  /** The payment at the time of the event. If the event isn't about a payment, this is a placeholder without `id`. */
   data: Payment;
+  /** Only in a `deposit.` event, which has nothing to book. It tells you to call `deposits` now. */
+  deposit_id?: string;
 }
 
 export interface EventPage {

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import { Connection, type Fetch } from "./connection.js";
+import type {
+  Abortable, DepositOptions, EventsOptions, FollowOptions, ListOptions, SignerOptions, SignRequest, WaitOptions,
+} from "./arguments.js";
+import { Connection } from "./connection.js";
+import type { Deposit, DepositFilter, WatchedAddress } from "./deposits.js";
 import {
   type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal,
   RenclaveError, StillPending, Unavailable, UnknownPayment,
@@ -17,82 +21,17 @@ import { checked, type ListToCancel, type PaymentTerms, TERMS } from "./terms.js
 
 export type { ListToCancel, PaymentTerms };
 
-export interface SignerOptions {
-  /** The name of one of the signer's wallets. Default: its first one for the chain. */
-  wallet?: string | undefined;
-  /** How long to wait for a response. Default: 60,000. */
-  timeoutMs?: number | undefined;
-  /** Makes the requests, such as through a proxy that you trust with the signer's token. Default: no proxy. */
-  fetch?: Fetch | undefined;
-  /** Sent in a header. Default without a URL: RENCLAVE_SIGNER_TOKEN. */
-  token?: string | undefined;
-  /** The file of PEM certificates to trust instead of the system's. Default without a URL: RENCLAVE_SIGNER_CA_FILE. */
-  caFile?: string | undefined;
-}
-
-export interface Abortable {
-  /** Stops the call, which then rejects with the signal's reason. */
-  signal?: AbortSignal | undefined;
-}
-
-export interface WaitOptions extends Abortable {
-  /** Default: 1. */
-  confirmations?: number | undefined;
-  /** Also wait until no reorg can undo the payment. */
-  final?: boolean | undefined;
-  /** Default: 300,000. */
-  timeoutMs?: number | undefined;
-}
-
-export interface ListOptions {
-  state?: State | undefined;
-  /** Only payments with a lower `number`. */
-  before?: number | undefined;
-  /** 1 to 1,000. Default: 100. */
-  limit?: number | undefined;
-}
-
-export interface EventsOptions extends Abortable {
-  /** The id of the last event that was handled. Without one, start with the first event. */
-  after?: string | null | undefined;
-  /** 1 to 1,000. Default: 100. */
-  limit?: number | undefined;
-  /** How long to wait if there is no event yet: 0 to 60. Default: 0. */
-  waitSeconds?: number | undefined;
-}
-
-export interface FollowOptions extends Pick<EventsOptions, "after" | "signal"> {
-  /** How long to retry while the signer is unavailable. Default: 300,000. */
-  maxOutageMs?: number | undefined;
-}
-
-export interface DepositOptions {
-  /** Default: "ethereum", which stands for every EVM chain. */
-  chain?: string | undefined;
-  /** The type of the deposit wallets in the rules. Default: "deposit". */
-  type?: string | undefined;
-}
-
-/** Give one of `transaction`, `message` and `typedData`. A bigint is sent as decimal digits. */
-export interface SignRequest extends Abortable {
-  /** Every EVM chain is "ethereum". */
-  chain: string;
-  transaction?: string | object | undefined;
-  message?: string | { hex: string } | undefined;
-  typedData?: object | undefined;
-  path?: string | undefined;
-  note?: string | undefined;
-  /** A second transaction with the same ID throws `IdConflict` if both could be mined. */
-  paymentId?: string | undefined;
-  /** The `transaction` that was last signed with `paymentId`. Pass it only if it has expired and was never mined. */
-  replacesExpired?: string | object | undefined;
-}
-
 interface CheckedList {
   payments: [Omit<Forecast, "has_funds" | "balance" | "max_fee"> & { error?: Details }];
   totals: { balance: string; enough: boolean }[];
   fees?: { amount: string; enough: boolean };
   obstacle?: Details;
+}
+
+interface DepositPage {
+  deposits: Deposit[];
+  /** Only the last page has none. An earlier one can be empty. */
+  next?: string;
 }
 
 const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
@@ -253,13 +192,65 @@ export class Signer {
     return this.#derive({ wallet_name: this.#wallet, chain, path: options.path });
   }
 
-  /** A customer's deposit address, which the enclave has proven. `renclave sweep --data` takes the same `data`. */
+  /**
+   * The proven address of any derived wallet. `renclave sweep --data` takes the same `data`.
+   *
+   * This doesn't make the signer watch it. For an address whose deposits `deposits` lists, use `watchedAddress`.
+   */
   async depositAddress(data: string, options: DepositOptions = {}): Promise<string> {
     requireKnown(options, "depositAddress", ["chain", "type"]);
     if (typeof data !== "string" || data.trim() === "") {
       throw new TypeError('The data must be a string that identifies the customer, such as "42".');
     }
     return this.#derive({ seed_type: options.type ?? "deposit", seed_data: data, chain: options.chain ?? "ethereum" });
+  }
+
+  /**
+   * The proven deposit address of the customer with this number, from 1. Store the number before you ask.
+   *
+   * `chain`, such as "base", is required if the signer watches several.
+   */
+  async watchedAddress(number: number, options: { chain?: string | undefined } = {}): Promise<WatchedAddress> {
+    requireKnown(options, "watchedAddress", ["chain"]);
+    if (!Number.isSafeInteger(number)) throw new TypeError("The customer's number must be an integer, such as 42.");
+    return this.#connection.call(`deposit_addresses/${number}`, { query: options, expect: "address" });
+  }
+
+  /** The highest customer number that the signer has heard. A restored backend must continue above it. */
+  async highestWatched(): Promise<number> {
+    return (await this.#connection.call<{ highest: number }>("deposit_watch", { expect: "highest" })).highest;
+  }
+
+  /** Yield all matching deposits, oldest first, a page at a time. You can credit or hold them as they come. */
+  async *deposits(filter: DepositFilter = {}): AsyncGenerator<Deposit, void, undefined> {
+    requireKnown(filter, "deposits", ["state", "highest", "number", "transactionId"]);
+    const { state, highest, number, transactionId } = filter;
+    let after: string | undefined;
+    do {
+      const query = { state, highest, number, transaction_id: transactionId, after };
+      const page: DepositPage = await this.#connection.call("deposits", { query, expect: "deposits" });
+      yield* page.deposits;
+      after = page.next;
+    } while (after);
+  }
+
+  /** The deposit with this ID, in any state. */
+  async deposit(id: string): Promise<Deposit> {
+    return this.#connection.call(depositRoute(id), { expect: "state" });
+  }
+
+  /** Let the signer sweep a deposit. Call it only after your booking is committed. Repeating it is harmless. */
+  credit(id: string): Promise<Deposit>;
+  async credit(id: string, ...extra: unknown[]): Promise<Deposit> {
+    requireNoMore(extra, "credit");
+    return this.#connection.call(`${depositRoute(id)}/credit`, { body: {}, expect: "state" });
+  }
+
+  /** Stop offering a deposit, and keep it and later money on its address, until it is credited or released. */
+  hold(id: string): Promise<Deposit>;
+  async hold(id: string, ...extra: unknown[]): Promise<Deposit> {
+    requireNoMore(extra, "hold");
+    return this.#connection.call(`${depositRoute(id)}/hold`, { body: {}, expect: "state" });
   }
 
   /** The addresses that can `pay`, by default on EVM chains. On Solana and Tron, only the first is listed. */
@@ -351,6 +342,11 @@ function escaped(id: string): string {
   // fetch resolves "." and ".." even when they are escaped. The signer trims the added space.
   const bytes = new TextEncoder().encode(id === "." || id === ".." ? `${id} ` : id);
   return Array.from(bytes, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
+}
+
+function depositRoute(id: string): string {
+  if (typeof id !== "string" || id === "") throw new TypeError('The deposit ID must be a string, such as "dep_9f3a".');
+  return `deposits/${escaped(id)}`;
 }
 
 /** Code that doesn't read the state must not mistake a payment that has ended for one that is under way. */

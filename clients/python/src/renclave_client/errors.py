@@ -179,6 +179,40 @@ class UnknownCursor(RenclaveError):
     reasons = ("unknown_cursor",)
 
 
+class NotWatched(RenclaveError):
+    """The signer doesn't watch deposits, or not on this chain."""
+
+    next_step = (
+        "Check the chain. Otherwise ask the operator to add a deposit rule, and to start the signer with "
+        "--deposits-since."
+    )
+    reasons = ("not_watched",)
+
+
+class UnknownDeposit(RenclaveError):
+    """The signer's journal has no such deposit. A new journal may not have found it yet."""
+
+    next_step = (
+        "Check the deposit's ID. If you have booked it, keep the booking: while it is unswept, it will be offered "
+        "again with the same ID."
+    )
+    reasons = ("unknown_deposit",)
+
+
+class DepositConflict(RenclaveError):
+    """The deposit's state doesn't allow the call, such as a hold after a credit."""
+
+    next_step = "Look up the deposit. A credit can't be undone, so its money may be swept."
+    reasons = ("deposit_conflict",)
+
+
+class DepositUnverified(RenclaveError):
+    """The enclave's proof or the node doesn't confirm an address or a deposit in the journal."""
+
+    next_step = "Do not book the deposit or show the address. Retry, and contact the operator if the problem persists."
+    reasons = ("deposit_unverified",)
+
+
 class OutcomeUnknown(RenclaveError):
     """The payment may be made. This is no `Unavailable`, so that code which gives up on that does not pay elsewhere."""
 

@@ -112,15 +112,17 @@ JOURNAL_RESTORED = "journal.restored"
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Event(Result):
-    """A change of a payment's `state`, `final` or `request`, or the news that the journal has gone back in time."""
+    """A change of a payment's `state`, `final` or `request`, or news of a deposit or of the journal."""
 
     id: str
     """The cursor to store once the event is handled."""
     type: str
-    """Names the new state, such as `payment.mined`, or is `JOURNAL_RESTORED`."""
+    """Names the new state, such as `payment.mined` or `deposit.received`, or is `JOURNAL_RESTORED`."""
     timestamp: str
     data: Payment
-    """The payment at the time of the event. With `JOURNAL_RESTORED`, it has no `id`."""
+    """The payment at the time of the event. If the event isn't about a payment, this is a placeholder without `id`."""
+    deposit_id: str | None = None
+    """Only in a `deposit.` event, which has nothing to book. It tells you to call `Signer.deposits` now."""
 
     @classmethod
     def read(cls, body: Mapping[str, Any]) -> Self:

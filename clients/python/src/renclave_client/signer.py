@@ -6,9 +6,10 @@ import os
 import time
 import uuid
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, Literal
 
 from .connection import Connection, with_query
+from .deposits import Deposit, DepositPage, DepositState, DepositWatch, WatchedAddress
 from .errors import (
     IdConflict,
     InvalidRequest,
@@ -62,7 +63,10 @@ class Signer:
         return str(self.call("derive-address", chain=chain, path=path)["address"])
 
     def deposit_address(self, data: str, *, chain: str = "ethereum", type: str = "deposit") -> str:
-        """A customer's deposit address, which the enclave has proven. `renclave sweep --data` takes the same `data`."""
+        """The proven address of any derived wallet. `renclave sweep --data` takes the same `data`.
+
+        This doesn't make the signer watch it. For an address whose deposits `deposits` lists, use `watched_address`.
+        """
         if not isinstance(data, str) or not data.strip():
             raise TypeError('The data must be a string that identifies the customer, such as "42".')
         fields = {"seed_type": type, "seed_data": data, "chain": chain}
@@ -229,6 +233,48 @@ class Signer:
                 deadline, after = None, page.cursor or after
                 yield from page.events
 
+    def watched_address(self, number: int, *, chain: str | None = None) -> WatchedAddress:
+        """The proven deposit address of the customer with this number, from 1. Store the number before you ask.
+
+        `chain`, such as "base", is required if the signer watches several.
+        """
+        if type(number) is not int:
+            raise TypeError("The customer's number must be an integer, such as 42.")
+        return WatchedAddress.read(self._connection.call(with_query(f"deposit_addresses/{number}", chain=chain)))
+
+    def highest_watched(self) -> int:
+        """The highest customer number that the signer has heard. A restored backend must continue above it."""
+        return DepositWatch.read(self._connection.call("deposit_watch")).highest
+
+    def deposits(
+        self, *, state: DepositState | None = None, highest: int | Literal["unknown"] | None = None,
+        number: int | None = None, transaction_id: str | None = None,
+    ) -> Iterator[Deposit]:
+        """Yield all matching deposits, oldest first, a page at a time. You can credit or hold them as they come.
+
+        The state "received" requires `highest`: the highest customer number that you have given out, or 0. The signer
+        watches every address up to it. A program that doesn't give out the numbers passes "unknown".
+        """
+        after = None
+        while True:
+            page = DepositPage.read(self._connection.call(with_query(
+                "deposits", state=state, highest=highest, number=number, transaction_id=transaction_id, after=after)))
+            yield from map(Deposit.read, page.deposits)
+            if (after := page.next) is None:
+                return
+
+    def deposit(self, id: str) -> Deposit:
+        """The deposit with this ID, in any state."""
+        return Deposit.read(self._connection.call(_deposit_route(id)))
+
+    def credit(self, id: str) -> Deposit:
+        """Let the signer sweep a deposit. Call it only after your booking is committed. Repeating it is harmless."""
+        return Deposit.read(self._connection.call(f"{_deposit_route(id)}/credit", {}))
+
+    def hold(self, id: str) -> Deposit:
+        """Stop offering a deposit, and keep it and later money on its address, until it is credited or released."""
+        return Deposit.read(self._connection.call(f"{_deposit_route(id)}/hold", {}))
+
     def _sender(self, named: str | None, chain: str | None) -> str | None:
         return self.address(family_of(chain)) if named is None and self._wallet is not None else named
 
@@ -287,6 +333,12 @@ def _escaped(id: str) -> str:
     """Every byte is escaped, so that no ID, such as "..", reads as another path."""
     _require_id(id)
     return "".join(f"%{byte:02x}" for byte in id.encode(errors="surrogatepass"))
+
+
+def _deposit_route(id: str) -> str:
+    if not isinstance(id, str) or not id:
+        raise TypeError('The deposit ID must be a string, such as "dep_9f3a".')
+    return f"deposits/{_escaped(id)}"
 
 
 def _unless_ended(payment: Payment) -> Payment:
