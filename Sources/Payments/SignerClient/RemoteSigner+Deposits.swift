@@ -30,6 +30,10 @@ extension RemoteSigner: DepositService {
     package func accept(_ remainder: RemainderToAccept) async throws -> CheckedWallet {
         try await send(.deposit(.accept), remainder)
     }
+
+    package func proofs(_ selection: ProofSelection) async throws -> StoredProofs {
+        try await send(.deposit(.proofs), query: selection.query)
+    }
 }
 
 extension DepositService {

@@ -23,6 +23,7 @@ extension DepositService {
         case .status: return try await status()
         case .check: return try await check(WalletToCheck(request: body))
         case .accept: return try await accept(RemainderToAccept(request: body))
+        case .proofs: return try await proofs(ProofSelection(query: route.query))
         }
     }
 }

@@ -5,7 +5,7 @@ import Contract
 
 /// The calls of a signer that watches deposits.
 package enum DepositCall: CaseIterable, Sendable {
-    case address, list, show, credit, hold, release, status, check, accept
+    case address, list, show, credit, hold, release, status, check, accept, proofs
 
     var declaration: SignerCall.Declaration {
         switch self {
@@ -39,6 +39,10 @@ package enum DepositCall: CaseIterable, Sendable {
                 "/deposit_watch/accept", "accept_remainder",
                 "Accept a balance that transfers don't explain, so that later deposits are offered.", [.repair],
                 .object(RemainderToAccept.self), .object(CheckedWallet.self))
+        case .proofs:
+            SignerCall.get(
+                "/deposit_proofs", "deposit_proofs", "List the watched wallets for `renclave audit reconcile`.",
+                .object(StoredProofs.self), ProofSelection.parameters)
         }
     }
 
@@ -71,4 +75,6 @@ package protocol DepositService: Sendable {
     func check(_ wallet: WalletToCheck) async throws -> CheckedWallet
     /// Refuses a remainder that isn't the present one.
     func accept(_ remainder: RemainderToAccept) async throws -> CheckedWallet
+    /// Verifies nothing, and asks neither a node nor the gateway.
+    func proofs(_ selection: ProofSelection) async throws -> StoredProofs
 }

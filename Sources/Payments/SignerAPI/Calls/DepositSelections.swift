@@ -8,7 +8,7 @@ import TextFormats
 /// The path and the query of `GET deposit_addresses/NUMBER`.
 package struct AddressSelection: Equatable, Sendable {
     /// The numbers of the addresses that a signer can watch.
-    package static let numbers: ClosedRange<Int64> = 1...250_000
+    package static let numbers: ClosedRange<Int64> = CustomerNumber.all
 
     static let number = Field("number", Text(), "The customer's number, from 1 to \(numbers.upperBound).")
     private static let chain = Field("chain", Text(), "The chain. Required if the signer watches more than one.")
@@ -40,6 +40,26 @@ package struct AddressSelection: Equatable, Sendable {
 
     /// The part of a URL after its question mark.
     package var query: String { Query.text(of: [(Self.chain.name, chain)]) }
+}
+
+/// The query of `GET deposit_proofs`.
+package struct ProofSelection: Sendable {
+    private static let after = Field("after", Forms.count, "Continue the list. Pass the previous page's `next`.")
+    static let parameters = Fields([after])
+
+    /// 0 for the first page.
+    package let after: Int64
+
+    package init(after: Int64) { self.after = after }
+
+    /// Reads the part of a URL after its question mark.
+    package init(query: Substring) throws(RequestError) {
+        let given = try Query(query, names: Self.parameters.names)
+        after = try given.number(Self.after.name, in: 0...Int64(Int32.max)) ?? 0
+    }
+
+    /// The part of a URL after its question mark.
+    package var query: String { "\(Self.after.name)=\(after)" }
 }
 
 /// A place in the list of deposits, which is ordered by block time and then by ID. So it holds in every journal.
