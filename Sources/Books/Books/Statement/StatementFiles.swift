@@ -31,7 +31,9 @@ package struct StatementFiles: Sendable {
     /// The paths that have an earlier statement.
     private func earlierFiles() throws(CommandFailure) -> [String] {
         // A table to which someone has added a column is their work, so the whole header must match.
-        let headers = [CSVForm.plain, .spreadsheet, .decimalComma].map(Reconciliation.csvHeader)
+        let headers = [CSVForm.plain, .spreadsheet, .decimalComma].flatMap { form in
+            [true, false].map { Reconciliation.csvHeader(in: form, withDeposits: $0) }
+        }
         var earlier: [String] = []
         for (path, openings) in [(tablePath, headers), (pagePath, [StatementPage.opening])] {
             try MemberFiles.demandReplaceable(path)

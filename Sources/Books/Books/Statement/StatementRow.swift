@@ -137,6 +137,21 @@ extension ChainBooks {
         row.imitated.map { "LOOK-ALIKE of \(label(of: $0) ?? $0)" } ?? label(of: row.flow.from)
     }
 
+    /// The deposit that a row is part of, as a signer names it. Its sender can be another of the quorum's wallets.
+    ///
+    /// An unnamed address can be a deposit wallet that only the state file remembers.
+    func deposit(in row: StatementRow) -> (id: DepositID, number: Int64?)? {
+        let flow = row.flow
+        guard row.outcome == .paid, flow.asset != Flow.coin, let recipient = flow.to, recipient != flow.from,
+            let label = wallets[recipient], role(of: recipient) != .named,
+            let address = chain.address(written: recipient), let token = chain.address(written: flow.asset),
+            let transaction = row.transaction.flatMap(ChainName.transactionID(in:))
+        else { return nil }
+        let id = DepositID(
+            holding: TokenHolding(chain: chain, address: address, token: token), transaction: transaction)
+        return (id, CustomerNumber.of(seedData: String(label.drop { $0 != " " }.dropFirst())))
+    }
+
     /// In whole units.
     func number(_ amount: Amount, of asset: String) -> String { amount.text(decimals: unit(of: asset).decimals) }
 

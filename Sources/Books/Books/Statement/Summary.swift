@@ -103,10 +103,12 @@ extension Reconciliation {
 
     // MARK: CSV
 
-    static func csvHeader(in form: CSVForm) -> String {
+    /// Programs may read the columns by their places, so a new one goes at the end.
+    static func csvHeader(in form: CSVForm, withDeposits: Bool = true) -> String {
         form.head(
             "time,chain,kind,outcome,from,from_name,to,to_name,asset,amount,fee,fee_asset,payment_id,note,caller,"
-                + "approved_by,transaction_id,block,entry,token") + "\n"
+                + "approved_by,transaction_id,block,entry,token" + (withDeposits ? ",deposit_id,customer_number" : ""))
+            + "\n"
     }
 
     /// Writes the opening balances, the transactions and the closing balances of each chain.
@@ -129,7 +131,7 @@ extension Reconciliation {
         guard verdict != .clean, next != short else { return }
         func empty(_ count: Int) -> [CSVForm.Cell] { Array(repeating: .plain(nil), count: count) }
         let kind: [CSVForm.Cell] = [.plain("closing_balance"), .plain(StatementRow.Outcome.notChecked.rawValue)]
-        try write(empty(2) + kind + empty(9) + [.text(note())] + empty(6))
+        try write(empty(2) + kind + empty(9) + [.text(note())] + empty(8))
     }
 }
 
@@ -162,9 +164,11 @@ extension ChainBooks {
         ]
         cells += [.text(logged?.paymentID), .text(logged?.note), .text(logged?.caller)]
         cells += [.text(logged?.approvers.joined(separator: ", ")), .text(row.transaction, isAddress: true)]
-        return cells + [
+        cells += [
             .number(row.block.map { "\($0)" }), .plain(row.entry), .plain(flow.asset == Flow.coin ? nil : flow.asset),
         ]
+        let deposit = deposit(in: row)
+        return cells + [.plain(deposit?.id.description), .number(deposit?.number?.description)]
     }
 
     /// Before the closing balances come the coins that arrived in transactions that no node lists.
@@ -181,7 +185,7 @@ extension ChainBooks {
             cells += [.text(note())] + Array(repeating: .plain(nil), count: 3)
             return cells + [
                 .number(block.number > 0 ? "\(block.number)" : nil), .plain(nil),
-                .plain(asset == Flow.coin ? nil : asset),
+                .plain(asset == Flow.coin ? nil : asset), .plain(nil), .plain(nil),
             ]
         }
         guard !isOpening else { return ledger.map { cells("opening_balance", $0.holding, $0.opening) } }
