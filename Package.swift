@@ -358,8 +358,8 @@ let tool: [Target] = [
             "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "CommandKit", "Console",
             "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "NodeAccess", "Operations",
             "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "Rules",
-            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "SignerAPI", "TextFormats",
-            "VerifiedLog", .argumentParser,
+            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "SignerAPI", "SignerClient",
+            "TextFormats", "VerifiedLog", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",

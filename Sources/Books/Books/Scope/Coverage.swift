@@ -16,7 +16,7 @@ extension Reconciliation {
     mutating func reportGapsInScope() {
         // The chains that were used have their own finding.
         for key in chainsWithoutNode.subtracting(usedChains).sorted() { report(Self.finding(ofChain: key)) }
-        for finding in walletGaps + rulesGaps { report(finding) }
+        for finding in walletGaps + gapsInWatchedWallets + rulesGaps { report(finding) }
         for books in chains where books.wallets.isEmpty {
             let sentence = "\(books.chain): No address is known. Add --deposits or --address, or omit this node."
             report(Finding(.interrupted, sentence, chain: books.chain.word))
@@ -39,7 +39,7 @@ extension Reconciliation {
     var notChecked: [String] {
         var sentences = chains.filter { $0.history == nil }.map { "\($0.chain) couldn't be read completely." }
         sentences += chainsWithoutNode.sorted().map { "There is no node for \(Self.name(ofChain: $0))." }
-        sentences += (walletGaps + rulesGaps).map(\.sentence) + chains.flatMap(\.limits)
+        sentences += (walletGaps + gapsInWatchedWallets + rulesGaps).map(\.sentence) + chains.flatMap(\.limits)
         if versions.isEmpty { sentences.append("The wallets and chains of the rules, because no rules are available.") }
         if lateStart != nil {
             let unless = terms.checkpoint?.chains.isEmpty == false ? ", unless an earlier run saved them" : ""
@@ -53,11 +53,7 @@ extension Reconciliation {
         if let end = endOfGivenLogs {
             sentences.append("Wallets and chains that were added after the logs end, at \(scope.timeZone.text(end)).")
         }
-        let listed = "\(scope.listed.count)".withThousands
-        sentences.append(
-            scope.listed.isEmpty
-                ? "Deposit wallets that aren't in the log yet. List them with --deposits FILE."
-                : "Deposit wallets that are neither in the log nor among the \(listed) listed.")
+        sentences.append(unknownDepositWallets)
         if !scope.listed.isEmpty, !scope.isListConfirmed {
             sentences.append("Whether the listed seed data is right. Add a deposit_address to each row of --deposits.")
         }

@@ -37,6 +37,10 @@ package struct Scope: Sendable {
     private(set) var proofs: [Network: [Wallet: AddressProof]] = [:]
     /// The derived wallets that a file lists.
     private(set) var listed: Set<WalletOrigin> = []
+    /// Those that a signer watches.
+    var watched: Set<WalletOrigin> = []
+    /// Where the watched numbers end, by seed type.
+    var highestNumbers: [String: Int64] = [:]
 
     package init() {}
 
@@ -48,7 +52,6 @@ package struct Scope: Sendable {
     /// Adds an address whose proof has been verified.
     mutating func add(_ proof: AddressProof, of wallet: WalletSource) {
         proofs[proof.network, default: [:]][Wallet(wallet)] = proof
-        if wallet.name == nil { require(deposit: wallet) }
     }
 
     /// Whether the wallet has an address on this network that isn't known yet.
@@ -69,8 +72,12 @@ package struct Scope: Sendable {
     }
 
     /// The listed wallets.
-    package var deposits: [WalletSource] {
-        listed.map { WalletSource(seedType: $0.type, seedData: $0.data, strength: SeedStrength(rawValue: $0.strength)) }
+    package var deposits: [WalletSource] { listed.map(WalletSource.init(derived:)) }
+}
+
+extension WalletSource {
+    init(derived origin: WalletOrigin) {
+        self.init(seedType: origin.type, seedData: origin.data, strength: SeedStrength(rawValue: origin.strength))
     }
 }
 
@@ -129,6 +136,7 @@ extension Reconciliation {
 
     /// Adds the scope's addresses to those of the logs. Call it after the logs and the rules have been added.
     package mutating func applyScope() {
+        reportUnwatchedNumbers()
         let named = sortedVersions.flatMap(\.namedWallets).map { (Scope.Wallet($0), $0.name?.text ?? "") }
         let names = Dictionary(named) { _, later in later }
         for (network, proofs) in scope.proofs {

@@ -6,13 +6,14 @@ import Contract
 import Intent
 import GatewayAccess
 import Networks
-package import Quorum
 import QuotedText
 package import Session
 import TextFormats
 
-/// The scope in an evidence folder. Each line is a chain, a proven address, an address without a proof, or a listed
-/// deposit wallet whose address is missing.
+/// The scope in an evidence folder. Each line is a chain, a proven address, an address without a proof, a listed
+/// deposit wallet, or the highest number that a signer watches.
+///
+/// A proven deposit wallet counts as listed, or as watched if a signer watches its seed type.
 package struct ScopeFile: Sendable {
     static let name = "scope.jsonl"
 
@@ -40,6 +41,11 @@ package struct ScopeFile: Sendable {
 
     private mutating func add(_ line: JSONBody) throws {
         if line["proof"] != nil { return proofs.append(try AddressProof(line)) }
+        if let type = try line["watched_seed_type"]?.string() {
+            let highest = try line.required("highest").number(in: 0...Int(CustomerNumber.all.upperBound))
+            unproven.highestNumbers[type] = Int64(highest)
+            return
+        }
         if let type = try line["seed_type"]?.string() {
             let data = try line.required("seed_data").string()
             return unproven.require(deposit: WalletSource(seedType: type, seedData: data))
@@ -51,23 +57,21 @@ package struct ScopeFile: Sendable {
     }
 
     /// Widens the scope of a reconciliation that has its rules.
-    ///
-    /// - Parameter liveKeys: of the attested runs in the logs.
-    package func add(to result: inout Reconciliation, liveKeys: [QuorumPublicKey]) {
+    package func add(to result: inout Reconciliation, keys: inout LiveKeys) {
         result.scope.chains.formUnion(unproven.chains)
         result.scope.statedAddresses += unproven.statedAddresses
         for deposit in unproven.deposits { result.scope.require(deposit: deposit) }
-        var (keys, rejected) = (liveKeys, 0)
+        for (type, highest) in unproven.highestNumbers { result.scope.watch(seedType: type, upTo: highest) }
+        var rejected = 0
         for proof in proofs {
-            guard let place = keys.lastIndex(where: proof.isSigned),
-                let wallet = try? proof.wallet(among: result.versions)
-            else {
+            guard keys.haveSigned(proof), let wallet = try? proof.wallet(among: result.versions) else {
                 rejected += 1
                 continue
             }
-            // Few runs have signed all the proofs, so the next search starts with this key.
-            keys.append(keys.remove(at: place))
             result.scope.add(proof, of: wallet)
+            guard wallet.name == nil, let type = wallet.seedType else { continue }
+            let isWatched = unproven.highestNumbers[type] != nil
+            if isWatched { result.scope.watch(wallet) } else { result.scope.require(deposit: wallet) }
         }
         guard rejected > 0 else { return }
         result.report(
@@ -80,12 +84,16 @@ package struct ScopeFile: Sendable {
     static func lines(of result: Reconciliation) -> [JSONValue] {
         let scope = result.scope
         let chains = scope.chains.union(result.chains.map(\.chain)).map(\.word).sorted()
-        let missing = scope.listed.filter { origin in scope.proofs.values.allSatisfy { $0[.derived(origin)] == nil } }
+        let unproven = scope.listed.union(scope.watched).filter { origin in
+            scope.proofs.values.allSatisfy { $0[.derived(origin)] == nil }
+        }
+        let listed = unproven.union(scope.listed.filter { scope.highestNumbers[$0.type] != nil })
         var lines: [JSONValue] = chains.map { ["chain": .string($0)] }
+        lines += scope.highestNumbers.map { ["watched_seed_type": .string($0.key), "highest": .number($0.value)] }
         lines += unprovenAddresses(of: result).map {
             ["chain": .string($0.chain.word), "address": .string($0.address)]
         }
-        lines += missing.map { ["seed_type": .string($0.type), "seed_data": .string($0.data)] }
+        lines += listed.map { ["seed_type": .string($0.type), "seed_data": .string($0.data)] }
         return lines + scope.proofs.values.flatMap(\.values).sorted { $0.address < $1.address }.map(\.json)
     }
 

@@ -17,12 +17,17 @@ import QuotedText
 import Rules
 import Session
 import Signer
+import SignerAPI
+import SignerClient
 import TextFormats
 import VerifiedLog
 
 /// Gives a reconciliation the logs, the rules and the scope. A gateway that withholds them can't make the
 /// result clean, and can't keep it from being reported.
 struct ReconcileSources {
+    /// All numbers and the longest file, on three networks.
+    private static let mostWatchedAddresses = 3 * 500_000
+
     let log: AuditOptions
     let scope: ReconcileScopeOptions
     let manifests: LogManifests
@@ -30,10 +35,18 @@ struct ReconcileSources {
     let evidence: EvidenceFolder?
     let session: CommandSession
 
+    /// Where the stored proofs of addresses come from.
+    private struct WalletLists {
+        let files: [ScopeFile]
+        let signer: RemoteSigner?
+    }
+
     func add(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
         try scope.add(to: &result)
         result.scope.isTrial = manifests.own.contains { $0.level == .trial }
-        let scopeFiles = try scope.wallets.scopeFiles(forLogs: log.files)
+        let lists = try WalletLists(
+            files: scope.wallets.scopeFiles(forLogs: log.files),
+            signer: scope.wallets.signer.map { try RemoteSigner(url: $0, from: "--signer", in: session) })
         for path in scope.rules {
             guard try add(RulesFile.withApprovals(at: path, in: session), to: &result) else {
                 throw CommandFailure.failed(
@@ -48,10 +61,10 @@ struct ReconcileSources {
         try log.companions.forEachRules { _ = try add($0, to: &result) }
         let reach: Reconciliation.Reach
         if log.files.isEmpty {
-            reach = try await addFetched(to: &result, with: scopeFiles)
+            reach = try await addFetched(to: &result, with: lists)
         } else {
             let logs = try await addEntries(to: &result)
-            try await add(scopeFiles, provenBy: logs.attestations, to: &result)
+            await add(lists, provenBy: logs.attestations, to: &result)
             reach = logs.reach
         }
         result.applyScope()
@@ -62,7 +75,7 @@ struct ReconcileSources {
     }
 
     private func addFetched(
-        to result: inout Reconciliation, with scopeFiles: [ScopeFile]
+        to result: inout Reconciliation, with lists: WalletLists
     ) async throws -> Reconciliation.Reach {
         var reach = Reconciliation.Reach.unknown
         do {
@@ -70,7 +83,7 @@ struct ReconcileSources {
             reach = logs.reach
             try await GatewayClient.withClients(of: [log.gateway.address(in: session)], in: session) { clients in
                 try await clients[0].forEachKeptRules { _ = try add($0, to: &result) }
-                try await add(scopeFiles, provenBy: logs.attestations, to: &result)
+                await add(lists, provenBy: logs.attestations, to: &result)
                 try await addAddresses(at: clients[0], to: &result)
             }
         } catch let failure as CommandFailure {
@@ -79,14 +92,46 @@ struct ReconcileSources {
         return reach
     }
 
-    private func add(_ files: [ScopeFile], provenBy entries: [AuditEntry], to result: inout Reconciliation) async throws
-    {
-        guard !files.isEmpty else { return }
-        var keys: [QuorumPublicKey] = []
+    private func add(_ lists: WalletLists, provenBy entries: [AuditEntry], to result: inout Reconciliation) async {
+        guard !lists.files.isEmpty || lists.signer != nil else { return }
+        var attested: [QuorumPublicKey] = []
         for entry in entries {
-            if let key = await attestation.liveKey(in: entry) { keys.append(key) }
+            if let key = await attestation.liveKey(in: entry) { attested.append(key) }
         }
-        for file in files { file.add(to: &result, liveKeys: keys) }
+        var keys = LiveKeys(attested)
+        for file in lists.files { file.add(to: &result, keys: &keys) }
+        guard let signer = lists.signer else { return }
+        do {
+            try await addWallets(watchedBy: signer, to: &result.scope, keys: &keys)
+        } catch {
+            let cause = (error as? CommandFailure)?.sentence ?? (error as? SignerRefusal)?.sentence
+            result.report(Finding(.interrupted, "Can't get the signer's deposit wallets. \(cause ?? "")"))
+        }
+    }
+
+    /// The member names the seed type, or else a signer could list genuine wallets that no customer has.
+    private func addWallets(watchedBy signer: RemoteSigner, to checked: inout Scope, keys: inout LiveKeys) async throws
+    {
+        let type = scope.wallets.depositType
+        var (page, count) = (try await signer.proofs(ProofSelection(after: 0)), 0)
+        guard page.seedType == type else {
+            throw CommandFailure.failed("It watches the seed type \(page.seedType.quoted). Check --deposit-type.")
+        }
+        checked.watch(seedType: type, upTo: page.highest)
+        while true {
+            for stored in page.proofs {
+                guard let network = Network(named: stored.network) else { continue }
+                checked.add(
+                    watched: WalletSource(seedType: type, seedData: stored.data), on: network, address: stored.address,
+                    signature: Hex.decode(stored.signature) ?? [], keys: &keys)
+            }
+            count += page.proofs.count
+            guard let next = page.next else { return }
+            guard !page.proofs.isEmpty, count <= Self.mostWatchedAddresses else {
+                throw CommandFailure.failed("Its list doesn't end.")
+            }
+            page = try await signer.proofs(ProofSelection(after: next))
+        }
     }
 
     private func addEntries(
@@ -139,13 +184,16 @@ struct ReconcileSources {
         let networks = evidence == nil ? result.networks : Set(Network.all.filter(\.family.paysOwnWallets))
         try await result.scope.prove(rules.namedWallets, on: networks, namedIn: rules.hash, at: anyone)
         let (others, served) = (result.namedWallets + result.scope.deposits, result.networks)
-        guard others.contains(where: { wallet in served.contains { result.scope.lacks(wallet, on: $0) } }) else {
-            return
-        }
+        let lacksOthers = others.contains { wallet in served.contains { result.scope.lacks(wallet, on: $0) } }
+        let watched = result.unprovenWatchedWallets
+        guard lacksOthers || !watched.isEmpty else { return }
         do {
             guard let signer = try scope.wallets.caller.signer(under: manifest, in: session) else { return }
             let caller = WalletClient(gateway: gateway, trust: anyone.trust, signer: signer)
             try await result.scope.prove(others, on: served, namedIn: nil, at: caller)
+            for (network, wallets) in watched {
+                try await result.scope.prove(wallets, on: [network], namedIn: nil, at: caller)
+            }
         } catch let failure as CommandFailure {
             result.report(Finding(.interrupted, "Can't get addresses with the caller's key. \(failure.sentence)"))
         }

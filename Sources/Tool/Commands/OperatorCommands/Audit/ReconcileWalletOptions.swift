@@ -18,6 +18,11 @@ import Signer
 struct ReconcileWalletOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
+            "Also check the deposit wallets that this signer watches. A read token is enough.", valueName: "url"))
+    var signer: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Also check the deposit wallets in this file or range, as for renclave sweep.", valueName: "file"),
         completion: .file())
     var deposits: String?
