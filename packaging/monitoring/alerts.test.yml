@@ -465,3 +465,71 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="RenclaveOutcomeUnknown", instance="a"}', value: 1}]
       - {expr: *firing, eval_time: 63m}
+
+  - name: each fault of deposits, until it is mended
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x40}
+      - {series: 'renclave_signer_deposits_unverified{instance="a"}', values: 0 1 1 0x37}
+      - {series: 'renclave_signer_deposits_block_changed{instance="a"}', values: 0 0 1x12 0x25}
+      - {series: 'renclave_signer_deposits_scan_failing{instance="a"}', values: 0 0 1x12 0x25}
+      - {series: 'renclave_signer_deposits_highest_known{instance="a"}', values: 1x14 0x5 1x19}
+      - {series: 'renclave_signer_deposits_above_budget{instance="a"}', values: 0x19 1x5 0x14}
+      - {series: 'renclave_signer_deposits_unexplained{instance="a"}', values: 2x30 0x9}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsUnverified", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: [{labels: '{alertname="RenclaveFinalBlockChanged", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 19m}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="RenclaveHighestNumberUnknown", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 24m}
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RenclaveDepositAboveBudget", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 29m}
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsUnexplained", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 31m}
+
+  - name: a scan that fails or stands still, but not a chain that takes hours to finalize
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x140}
+      - {series: 'renclave_signer_deposits_scan_failing{instance="a"}', values: 1x10 0x129}
+      - {series: 'renclave_signer_deposits_behind_seconds{instance="b"}', values: 60+60x131 60x8}
+      - {series: 'renclave_signer_deposits_behind_seconds{instance="c"}', values: 30000+60x70 30000+60x69}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsBehind", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 130m}
+      - expr: *firing
+        eval_time: 131m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsBehind", instance="b"}', value: 1}]
+      - {expr: *firing, eval_time: 132m}
+
+  - name: a deposit or a sweep that waits, but not a deposit that is credited within minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x30}
+      - {series: 'renclave_signer_deposits_oldest_uncredited_seconds{instance="a"}', values: 0+60x11 0x18}
+      - {series: 'renclave_signer_deposits_oldest_uncredited_seconds{instance="b"}', values: 0+60x9 0x20}
+      - {series: 'renclave_signer_deposits_oldest_unswept_seconds{instance="a"}', values: 20700+60x21 0x8}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsUncredited", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 20m}
+      - expr: *firing
+        eval_time: 21m
+        exp_samples: [{labels: '{alertname="RenclaveDepositsUnswept", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 22m}

@@ -283,3 +283,67 @@ groups:
         annotations:
           summary: "The signer cannot tell whether a payment was made. Look it up on-chain before you pay again."
           steps: docs/operating/alerts.md#renclaveoutcomeunknown
+
+  # Only a signer that watches deposits has these series, and only while it sends.
+  - name: renclave-deposits
+    rules:
+      - alert: RenclaveDepositsUnverified
+        expr: renclave_signer_deposits_unverified > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A deposit or an address in the journal failed verification. Someone may have changed the journal."
+          steps: docs/operating/deposit-alerts.md#renclavedepositsunverified
+      - alert: RenclaveFinalBlockChanged
+        expr: renclave_signer_deposits_block_changed == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A final block has changed, so the signer has stopped reading deposits on this chain. Check the node."
+          steps: docs/operating/deposit-alerts.md#renclavefinalblockchanged
+      - alert: RenclaveDepositsBehind
+        # Some chains take hours to finalize, so only growth counts.
+        expr: >-
+          (renclave_signer_deposits_scan_failing == 1
+          or renclave_signer_deposits_behind_seconds - min_over_time(renclave_signer_deposits_behind_seconds[3h]) > 7200)
+          unless renclave_signer_deposits_block_changed == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The signer isn't reading new deposits on this chain. Run renclave deposits."
+          steps: docs/operating/deposit-alerts.md#renclavedepositsbehind
+      - alert: RenclaveHighestNumberUnknown
+        expr: renclave_signer_deposits_highest_known == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backend isn't sending its highest customer number, or sends one below a funded address."
+          steps: docs/operating/deposit-alerts.md#renclavehighestnumberunknown
+      - alert: RenclaveDepositsUncredited
+        expr: renclave_signer_deposits_oldest_uncredited_seconds > 300
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backend has neither credited nor held a deposit for ten minutes. Run renclave deposits."
+          steps: docs/operating/deposit-alerts.md#renclavedepositsuncredited
+      - alert: RenclaveDepositsUnexplained
+        expr: renclave_signer_deposits_unexplained > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A deposit address's transfers don't add up to its balance, so its deposits aren't offered."
+          steps: docs/operating/deposit-alerts.md#renclavedepositsunexplained
+      - alert: RenclaveDepositAboveBudget
+        expr: renclave_signer_deposits_above_budget > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A deposit is larger than the whole budget for sweeps, so it stays on its address."
+          steps: docs/operating/deposit-alerts.md#renclavedepositabovebudget
+      - alert: RenclaveDepositsUnswept
+        expr: renclave_signer_deposits_oldest_unswept_seconds > 6 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A sweep has been due for six hours. Run renclave deposits to see why it waits."
+          steps: docs/operating/deposit-alerts.md#renclavedepositsunswept

@@ -60,11 +60,11 @@ def test_each_alert_has_a_test():
 
 
 def test_each_alert_links_to_its_own_steps_which_tell_the_risk_and_whom_to_wake():
-    page = "docs/operating/alerts.md"
-    sections = dict(re.findall(r"(?ms)^### (\w+)\n(.*?)(?=^##|\Z)", (ROOT / page).read_text()))
+    sections = {(page, name): text for page in ("docs/operating/alerts.md", "docs/operating/deposit-alerts.md")
+                for name, text in re.findall(r"(?ms)^### (\w+)\n(.*?)(?=^##|\Z)", (ROOT / page).read_text())}
     groups = yaml.safe_load((MONITORING / "alerts.yml").read_text())["groups"]
     links = {rule["alert"]: rule["annotations"]["steps"] for group in groups for rule in group["rules"]}
-    assert links == {name: f"{page}#{name.lower()}" for name in sections}
+    assert links == {name: f"{page}#{name.lower()}" for page, name in sections}
     for name, text in sections.items():
         assert re.search(r"(?is)money.*at\srisk.*\n1\. .*\n\*\*Wake ", text), name
 

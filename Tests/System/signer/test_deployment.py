@@ -16,7 +16,8 @@ from instances import ROOT, Server, find_executables, free_port
 from signer_process import Signer
 
 UNIT = ROOT / "packaging/systemd/renclave-signer@.service"
-ALERTS = (ROOT / "packaging/monitoring/alerts.yml").read_text()
+# Tests/System/deposits/test_people.py has those of deposits.
+ALERTS = (ROOT / "packaging/monitoring/alerts.yml").read_text().split("- name: renclave-deposits")[0]
 TOKEN = "t" * 32
 
 
