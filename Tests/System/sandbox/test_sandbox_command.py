@@ -13,7 +13,7 @@ import socket
 import pytest
 from instances import LONG_PATIENCE, PATIENCE, find_executables, wait_until
 from page_reader import PageReader
-from sandbox import Sandbox, processes_of, running_tool, user_environment
+from sandbox import Sandbox, processes_of, run_in_sandbox, running_tool, user_environment
 
 STRANGER = "0x52908400098527886E0F7030069857D2E4169EE7"
 
@@ -27,7 +27,7 @@ def refusal(folder, *arguments, **settings):
 
 def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folder):
     with Sandbox.running(folder) as sandbox:
-        curl, send, _ = re.findall(r"^  (.*)", sandbox.page, re.MULTILINE)
+        curl, send, *_ = re.findall(r"^  (.*)", sandbox.page, re.MULTILINE)
         assert json.loads(sandbox.paste(curl).stdout)["state"] in ("sent", "mined")
         said = sandbox.paste(send).stderr
         assert said.startswith("SANDBOX") and re.search("ignores your .*RENCLAVE_SIGNER", said)
@@ -63,6 +63,17 @@ def test_hints_name_the_members_in_turn_so_that_pasting_them_approves_a_payment(
         sandbox.renclave(send)
         hint = sandbox.renclave("freeze --as carol --yes").stderr.rpartition("run: ")[2].strip()
         assert "1 of 2" in sandbox.paste(f"{hint} --yes").stdout
+
+
+def test_a_deposit_address_is_swept_by_command_while_no_backend_has_asked_for_deposits(folder):
+    printed = run_in_sandbox(folder, """
+        renclave sandbox fund "$(renclave wallet address --type deposit --data 42 --chain ethereum)" 100 USDC
+        renclave sweep USDC --data 42 --to hot --gas-from hot
+        renclave audit reconcile
+        renclave balance
+        curl "${RENCLAVE_SIGNER}events"
+    """)
+    assert "1,000,100 USDC" in printed and '"payment.' in printed and '"deposit.' not in printed
 
 
 @pytest.mark.parametrize("page", ["sandbox", "first-rules"])
@@ -120,6 +131,7 @@ def test_a_busy_port_a_real_node_and_a_missing_or_broken_program_are_named(folde
     assert "simulated node" in refusal(folder, "sandbox", "--node", "http://127.0.0.1:1")
     assert '"no-such-program"' in refusal(folder, "sandbox", "--", "no-such-program")
     assert "No sandbox" in refusal(folder, "sandbox", "fund", STRANGER, "1")
+    assert "1 to 250000" in refusal(folder, "sandbox", "deposit", "250001", "1")
     tool = tool_with_gateway(shared_folder / "broken", "echo 'This one is broken.'")
     assert "needs renclave-enclave-dev" in refusal(folder, "sandbox", tool=tool, PATH=str(folder))
     assert "This one is broken." in refusal(folder, "sandbox", tool=tool, PATH=str(tool.parent / "bin"))
