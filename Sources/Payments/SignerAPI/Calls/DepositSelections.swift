@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import Chains
 package import Contract
 import TextFormats
 
@@ -112,13 +113,13 @@ package struct DepositSelection: Equatable, Sendable {
     /// nil unless the backend has named it.
     package var highest: Int64?
     package var number: Int64?
-    /// As the client wrote it.
-    package var transaction: String?
+    /// The bytes of its ID.
+    package var transaction: [UInt8]?
     package var after: DepositCursor?
     package var limit: Int64
 
     package init(
-        state: DepositStateName? = nil, highest: Int64? = nil, number: Int64? = nil, transaction: String? = nil,
+        state: DepositStateName? = nil, highest: Int64? = nil, number: Int64? = nil, transaction: [UInt8]? = nil,
         after: DepositCursor? = nil, limit: Int64 = 100
     ) {
         self.state = state
@@ -143,7 +144,12 @@ package struct DepositSelection: Equatable, Sendable {
         let isUnknown = given[Self.highest.name] == Self.unknown
         highest = isUnknown ? nil : try given.number(Self.highest.name, in: 0...AddressSelection.numbers.upperBound)
         number = try given.number(Self.number.name, in: AddressSelection.numbers)
-        transaction = try given.text(Self.transaction.name, percentDecoded: percentDecoded)
+        if let text = try given.text(Self.transaction.name, percentDecoded: percentDecoded) {
+            transaction = ChainName.transactionID(in: text)
+            guard transaction != nil else {
+                throw RequestError(.badEncoding, Self.transaction.name, "must be a transaction ID")
+            }
+        }
         limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
         guard let cursor = try given.text(Self.after.name, percentDecoded: percentDecoded), !cursor.isEmpty else {
             return
@@ -154,7 +160,8 @@ package struct DepositSelection: Equatable, Sendable {
 
     /// The part of a URL after its question mark.
     package var query: String {
-        Query.text(of: [
+        let transaction = transaction.map { $0.count == 32 ? Hex.encode($0) : Base58.usual.encode($0) }
+        return Query.text(of: [
             (Self.limit.name, "\(limit)"), (Self.state.name, state?.rawValue),
             (Self.highest.name, highest?.description ?? Self.unknown), (Self.number.name, number?.description),
             (Self.transaction.name, transaction), (Self.after.name, after?.text),
