@@ -264,8 +264,8 @@ let payments: [Target] = [
     .module(
         "Payments/PaymentJournal",
         [
-            "CPostgres", "CSQLite", "ChainNaming", "Chains", "Contract", "Intent", "Networks", "PaymentEngine",
-            "QuotedText", "Session", "SignerAPI", "TextFormats", "Timing", .logging, .nioPosix,
+            "CPostgres", "CSQLite", "ChainNaming", "Chains", "Contract", "DepositBook", "Intent", "Networks",
+            "PaymentEngine", "QuotedText", "Session", "SignerAPI", "TextFormats", "Timing", .logging, .nioPosix,
         ], optimized: .keepingActorHops),
     .module("Payments/CPostgres"),
     .system("Payments/CSQLite"),

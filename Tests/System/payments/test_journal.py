@@ -67,7 +67,7 @@ def test_it_is_below_xdg_state_home_with_a_version_for_its_owner_alone_and_witho
     payer.stop()
     file = payer.state / "renclave/signer/payments.sqlite"
     with contextlib.closing(sqlite3.connect(file)) as journal:
-        assert journal.execute("PRAGMA user_version").fetchone() == (12,)
+        assert journal.execute("PRAGMA user_version").fetchone() == (13,)
     assert not file.stat().st_mode & 0o077 or not file.parent.stat().st_mode & 0o077
     key = serialization.load_pem_private_key((office.folder / "payouts.pem").read_bytes(), None)
     secret, content = key.private_numbers().private_value.to_bytes(32), file.read_bytes()
@@ -112,7 +112,7 @@ def overwrite_pages(file):
 
 def make_newer(file):
     with contextlib.closing(sqlite3.connect(file)) as journal:
-        journal.execute("PRAGMA user_version = 13")
+        journal.execute("PRAGMA user_version = 14")
 
 
 @pytest.mark.parametrize("harm", [

@@ -109,7 +109,7 @@ def test_a_journal_of_version_39_opens_with_its_rows(payer, postgres, database):
     # Each run has a new quorum key, and thus another address.
     if database:
         own = f"UPDATE renclave.accounts SET address = decode('{payer.address[2:]}', 'hex');"
-        postgres.sql((FILES / "39/journal.sql").read_text() + own, database)
+        postgres.sql("DROP SCHEMA renclave CASCADE;\n" + (FILES / "39/journal.sql").read_text() + own, database)
     else:
         shutil.rmtree(payer.state)
         shutil.copytree(FILES / "39/signer", payer.state)

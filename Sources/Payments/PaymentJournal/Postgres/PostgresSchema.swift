@@ -75,6 +75,9 @@ enum PostgresSchema {
         .replacing("CREATE INDEX", with: "CREATE INDEX IF NOT EXISTS")
         + JournalSchema.heldLists.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
 
+    private static let deposits: String =
+        DepositSchema.tables.replacing("text NOT NULL", with: #"text COLLATE "C" NOT NULL"#)
+
     private static let numbering = ["accounts", "payments", "events"].map { table in
         """
         CREATE FUNCTION next_of_\(table)() RETURNS bigint LANGUAGE plpgsql
@@ -99,7 +102,7 @@ enum PostgresSchema {
             }
             try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.logPositions)
-            try database.execute(script: JournalHistory.tables + replication + laterColumns + lists)
+            try database.execute(script: JournalHistory.tables + replication + laterColumns + lists + deposits)
             try history.begin(at: origin)
         }
         try requireOwn(database)
@@ -107,7 +110,7 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 11"
+        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND \(JournalSchema.version - 1)"
         guard let row = try database.run(sql).first else { return }
         let version: Int64 = try row["version"]
         let history = JournalHistory(database: database)
@@ -122,7 +125,7 @@ enum PostgresSchema {
             try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
             try database.execute(script: JournalSchema.logPositions + replication)
         }
-        try database.execute(script: laterColumns + lists)
+        try database.execute(script: laterColumns + lists + deposits)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
         if version <= 10 { try Records(database: database).addStopsOfEarlierRelease() }
         try history.raiseVersion(isOriginal: isOriginal)

@@ -8,7 +8,7 @@ package import PaymentEngine
 package import SignerAPI
 package import TextFormats
 
-/// A change of a payment, with its place in the journal.
+/// A change of a payment or a deposit, with its place in the journal.
 package struct PaymentEvent: Sendable {
     package let number: Int64
     /// Its ID is the number and random digits, so that no journal mistakes another one's cursor for its own.
@@ -88,6 +88,11 @@ extension Records {
         try addEvent(of: 0, state: ReportedEvent.restored, body: placeholder.written.bytes, at: now)
     }
 
+    /// Belongs in the transaction that stores the deposit.
+    func addEvent(_ news: DepositNews, of deposit: DepositID, at now: Moment) throws {
+        try addEvent(of: 0, state: news.rawValue, body: deposit.bytes, at: now)
+    }
+
     private func addEvent(_ report: PaymentReport, at now: Moment) throws {
         let state = report.payment.state.name.rawValue
         try addEvent(of: report.number, state: state, body: report.reported.written.bytes, at: now)
@@ -104,18 +109,7 @@ extension Records {
     /// The oldest first.
     package func events(after number: Int64, limit: Int64) throws -> [PaymentEvent] {
         try database.run("SELECT * FROM events WHERE number > ? ORDER BY number LIMIT ?", [number, limit]).map { row in
-            let (number, body): (Int64, [UInt8]) = try (row["number"], row["body"])
-            guard (try? JSONNode(parsing: body)) != nil else {
-                throw JournalFault.damaged("an event is not valid JSON")
-            }
-            let event = try ReportedEvent {
-                $0.id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
-                $0.type =
-                    try row["payment"] as Int64 == 0 ? ReportedEvent.restored : ReportedEvent.type(for: row["state"])
-                $0.timestamp = (try row["time_ms"] as Moment).rfc3339
-                $0.data = WrittenJSON(valid: body)
-            }
-            return PaymentEvent(number: number, reported: event)
+            try PaymentEvent(number: row["number"], reported: ReportedEvent(row))
         }
     }
 
@@ -162,5 +156,33 @@ extension Records {
         let sql = "SELECT count(*) AS count, (SELECT time_ms \(rest) ORDER BY number LIMIT 1) AS since \(rest)"
         guard let row = try database.run(sql, [url]).first else { return (0, nil) }
         return try (row["count"], row.added("since"))
+    }
+}
+
+extension ReportedEvent {
+    fileprivate init(_ row: Row) throws {
+        self.init()
+        id = "\(try row["number"] as Int64)-\(Hex.encode(try row["tag"] as [UInt8]))"
+        timestamp = (try row["time_ms"] as Moment).rfc3339
+        if let news = DepositNews(rawValue: try row["state"]) {
+            // The webhook signs this unverified, so nothing that could be booked may come from the row.
+            type = news.rawValue
+            deposit = (try row["body"] as DepositID).description
+            data = Self.placeholder(forDepositAt: timestamp).written
+            return
+        }
+        let body: [UInt8] = try row["body"]
+        guard (try? JSONNode(parsing: body)) != nil else { throw JournalFault.damaged("an event is not valid JSON") }
+        type = try row["payment"] as Int64 == 0 ? Self.restored : Self.type(for: row["state"])
+        data = WrittenJSON(valid: body)
+    }
+
+    /// Clients read every event's data as a payment. It's the signer's own, so that a refusal holds up no other event.
+    private static func placeholder(forDepositAt time: String) -> ReportedPayment {
+        ReportedPayment {
+            $0.created = time
+            $0.isOwn = true
+            $0.explanation = "A deposit has changed. List the deposits, and book only from that list."
+        }
     }
 }

@@ -19,6 +19,14 @@ struct JournalCopy {
     private static let positions = Table(name: "log_positions", keys: ["number"])
     /// The same before version 10.
     private static let lists = Table(name: "lists", keys: ["caller", "name"])
+    /// The same before version 13.
+    private static let ofDeposits = [
+        Table(name: "deposit_watch", keys: ["number"]), Table(name: "deposit_wallets", keys: ["number"]),
+        Table(name: "deposit_scans", keys: ["chain_id"]),
+        Table(name: "holdings", keys: ["chain_id", "address", "token"]), Table(name: "deposits", keys: ["id"]),
+        Table(name: "logged_sweeps", keys: ["chain_id", "address", "hash", "id"]),
+        Table(name: "ended_sweeps", keys: ["id"]),
+    ]
     private static let pageSize = 500
 
     /// Both must be in a transaction.
@@ -27,13 +35,12 @@ struct JournalCopy {
 
     /// - Returns: how many payments the copy has.
     func run() throws -> Int64 {
-        // A signer that has only started has left its webhook and its bookmark there.
-        try target.database.run("DELETE FROM webhooks")
-        try target.database.run("DELETE FROM log_positions")
-        try target.database.run("DELETE FROM lists")
+        // A signer that has only started has left its webhook and its positions there.
+        let leftOver = ["webhooks", Self.positions.name, Self.lists.name] + Self.ofDeposits.map(\.name)
+        for name in leftOver { try target.database.run("DELETE FROM \(name)") }
         let hasReviews = try source.database.hasTable(Self.reviews.name)
-        let added = try [Self.reviews, Self.positions, Self.lists].filter { try source.database.hasTable($0.name) }
-        let tables = Self.tables + added
+        let added = [Self.reviews, Self.positions, Self.lists] + Self.ofDeposits
+        let tables = try Self.tables + added.filter { try source.database.hasTable($0.name) }
         for table in tables { try copy(table) }
         for table in tables { try compare(table) }
         if !hasReviews { try target.recoverRejectionsFromEvents() }
@@ -47,7 +54,7 @@ struct JournalCopy {
             let names = first.places.sorted { $0.value < $1.value }.map(\.key)
             let marks = names.map { _ in "?" }.joined(separator: ", ")
             let sql = "INSERT INTO \(table.name) (\(names.joined(separator: ", "))) VALUES (\(marks))"
-            for row in rows { try target.database.run(sql, row.columns) }
+            for row in rows { try target.database.queue(sql, row.columns) }
             last = rows.last
         }
     }
@@ -90,6 +97,7 @@ extension Records {
 
     /// Whether no signer has recorded anything in it.
     func isEmpty() throws -> Bool {
-        try ["accounts", "signed_ids"].allSatisfy { try database.run("SELECT 1 FROM \($0) LIMIT 1").isEmpty }
+        guard try watchedSeedType() == nil else { return false }
+        return try ["accounts", "signed_ids"].allSatisfy { try database.run("SELECT 1 FROM \($0) LIMIT 1").isEmpty }
     }
 }

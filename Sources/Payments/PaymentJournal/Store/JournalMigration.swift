@@ -95,7 +95,8 @@ enum JournalMigration {
                 if (3...8).contains(version) { try database.execute(script: JournalSchema.nodeCauses) }
                 if version <= 9 { try database.execute(script: JournalSchema.lists) }
                 if version <= 10 { try database.execute(script: JournalSchema.heldLists) }
-                if version >= 3 { try database.execute(script: JournalSchema.sourceRows) }
+                if (3...11).contains(version) { try database.execute(script: JournalSchema.sourceRows) }
+                try database.execute(script: DepositSchema.tables)
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
                 if version <= 10 { try Records(database: database).addStopsOfEarlierRelease() }
                 try database.execute(script: JournalSchema.stamp)

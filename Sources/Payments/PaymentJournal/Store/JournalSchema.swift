@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 12
+    static let version: Int64 = 13
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -88,8 +88,8 @@ enum JournalSchema {
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
         let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + lists
-        try database.execute(
-            script: "BEGIN; \(all) \(heldLists) \(sourceRows) \(stamp) PRAGMA application_id = \(application); COMMIT;")
+        let later = heldLists + sourceRows + DepositSchema.tables
+        try database.execute(script: "BEGIN; \(all) \(later) \(stamp) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

@@ -48,7 +48,8 @@ package struct WebhookTarget: Sendable {
 
 /// Delivers each event at least once, and in order. An event that is not acknowledged holds up the later ones for as
 /// long as it takes, because a backend must learn every outcome. But a backend may refuse the signer's own payments,
-/// which it has never requested, or fail on them. Only a later event that it accepts tells that from an outage.
+/// which it has never requested, or fail on them. Only a later event that it accepts tells that from an outage. The
+/// events of deposits count as the signer's own, because they only wake a backend that polls.
 actor EventWebhook {
     private static let timeLimit = Duration.seconds(15)
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
@@ -149,7 +150,7 @@ actor EventWebhook {
             return try await deliver(event)
         }
         logger.info(
-            "the webhook didn't accept the event of a sweep, which is not retried",
+            "the webhook didn't accept the event of a sweep or a deposit, which is not retried",
             metadata: ["event": "\(event.id)", "cause": "\(failure.cause)"])
         return nil
     }

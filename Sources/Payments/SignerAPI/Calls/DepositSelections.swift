@@ -63,29 +63,34 @@ package struct ProofSelection: Sendable {
     package var query: String { "\(Self.after.name)=\(after)" }
 }
 
-/// A place in the list of deposits, which is ordered by block time and then by ID. So it holds in every journal.
+/// A place in the list of deposits, which is ordered by time, block and ID. So it holds in every journal.
 package struct DepositCursor: Equatable, Sendable {
     /// In milliseconds since 1970.
     package let blockTime: Int64
+    /// Several blocks can have one time.
+    package let block: Int64
     /// The bytes of the deposit's ID.
     package let id: [UInt8]
 
-    package init(blockTime: Int64, id: [UInt8]) {
+    package init(blockTime: Int64, block: Int64, id: [UInt8]) {
         self.blockTime = blockTime
+        self.block = block
         self.id = id
     }
 
     /// nil for any text but a cursor's.
     package init?(_ text: String) {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count == 2, let time = Int64(parts[0]), let id = Hex.decode(String(parts[1])) else {
+        guard parts.count == 3, let time = Int64(parts[0]), let block = Int64(parts[1]),
+            let id = Hex.decode(String(parts[2]))
+        else {
             return nil
         }
-        self.init(blockTime: time, id: id)
+        self.init(blockTime: time, block: block, id: id)
     }
 
     /// As clients get it.
-    package var text: String { "\(blockTime)-\(Hex.encode(id))" }
+    package var text: String { "\(blockTime)-\(block)-\(Hex.encode(id))" }
 }
 
 /// The query of `GET deposits`.
