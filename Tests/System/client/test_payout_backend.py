@@ -3,23 +3,32 @@
 """examples/payout-backend works with the packed client."""
 
 import re
-import shutil
 import subprocess
 
-from instances import ENVIRONMENT, LONG_PATIENCE, ROOT, find_executables
-from needs import lacks_tool
-
-TYPES = ROOT / ".build/tools/@types"
+from company import marked_commands
+from instances import ENVIRONMENT, LONG_PATIENCE, find_executables
+from node_project import compiled_example, copy_example
+from sandbox import run_in_sandbox
 
 
 def test_the_example_passes_its_own_tests_in_a_sandbox(typescript, folder):
-    if not TYPES.exists():
-        lacks_tool('@types/node is missing; run "make setup"')
-    ignored = shutil.ignore_patterns("data", "dist", "node_modules")
-    example = shutil.copytree(ROOT / "examples/payout-backend", folder / "example", ignore=ignored)
-    shutil.copytree(typescript.package, example / "node_modules/renclave-client")
-    (example / "node_modules/@types").symlink_to(TYPES)
     environment = {"PATH": f"{find_executables()}:{ENVIRONMENT['PATH']}", "HOME": str(folder)}
-    ran = subprocess.run(["npm", "test", "--offline", "--no-update-notifier"], cwd=example, env=environment,
-                         stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=LONG_PATIENCE)
-    assert ran.returncode == 0 and re.search(r" pass [1-9]", ran.stdout), ran.stdout + ran.stderr
+    ran = subprocess.run(["npm", "test", "--offline", "--no-update-notifier"], cwd=copy_example(typescript, folder),
+                         env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
+                         timeout=LONG_PATIENCE)
+    assert ran.returncode == 0 and len(re.findall(r" pass [1-9]", ran.stdout)) == 2, ran.stdout + ran.stderr
+
+
+def test_the_readme_takes_a_deposit_and_pays_a_withdrawal(once, folder):
+    commands = marked_commands("examples/payout-backend/README.md", "").replace("127.0.0.1:4000", "$url")
+    deposit, withdraw = commands.split("curl $url/customers/customer-ann\n")
+    printed = run_in_sandbox(folder, f"""
+        touch webhook.secret
+        exec 3< <(PORT=0 POLL_SECONDS=0.2 exec node '{compiled_example(once)}')
+        trap "kill $!" EXIT
+        read -r _ _ url <&3
+        {deposit}
+        until [[ $(curl -s $url/customers/customer-ann) == *'"USDC":"100"'* ]]; do sleep 0.1; done
+        {withdraw}
+        curl $url/customers/customer-ann""", PATH=ENVIRONMENT["PATH"])
+    assert '"number":1,"data":"1"' in printed and '"balances":{"USDC":"75"}' in printed

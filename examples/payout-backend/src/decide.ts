@@ -21,6 +21,8 @@ export interface Terms {
   id: string;
   to: string;
   amount: string;
+  /** Whose balance a withdrawal is taken from. Without one, the company pays. */
+  customer?: string;
 }
 
 export interface Payout extends Terms {
@@ -40,8 +42,8 @@ export type Fact =
   | { kind: "journal_restored" }
   | { kind: "error"; message: string };
 
-export function newPayout({ id, to, amount }: Terms): Payout {
-  return { id, to, amount, status: "queued", ledger: ["debit"], history: [] };
+export function newPayout({ id, to, amount, customer }: Terms): Payout {
+  return { id, to, amount, customer, status: "queued", ledger: ["debit"], history: [] };
 }
 
 /** The call that a payout needs. Both are safe to repeat. */

@@ -19,7 +19,7 @@ export async function work(store: Store, signer: Signer): Promise<never> {
 }
 
 async function call(id: string, store: Store, signer: Signer): Promise<void> {
-  const payout = store.get(id);
+  const payout = store.payouts.get(id);
   if (!payout) return;
   switch (nextCall(payout)) {
     case "pay": {

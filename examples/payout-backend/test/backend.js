@@ -8,12 +8,13 @@ import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 
 const folder = process.env.TEST_FOLDER;
+export const DATA_FOLDER = `${folder}/data`;
 export const SECRET_FILE = `${folder}/webhook.secret`;
 
 /** The real backend, in a process that a test can kill. */
 export class Backend {
-  async start(signerUrl = process.env.RENCLAVE_SIGNER) {
-    const settings = { PORT: "0", DATA_FOLDER: `${folder}/data`, WEBHOOK_SECRET_FILE: SECRET_FILE };
+  async start(signerUrl = process.env.RENCLAVE_SIGNER, changes = {}) {
+    const settings = { PORT: "0", DATA_FOLDER, WEBHOOK_SECRET_FILE: SECRET_FILE, ...changes };
     const env = { ...process.env, ...settings, RENCLAVE_SIGNER: signerUrl };
     this.child = spawn(process.execPath, [`${folder}/server.js`], { env, stdio: ["ignore", "pipe", "inherit"] });
     this.exited = once(this.child, "exit");
@@ -35,12 +36,18 @@ export class Backend {
   }
 
   /** Create a payout, and return the HTTP status. */
-  async put(id, to, amount = "25 USDC") {
-    return (await this.fetch(`/payouts/${id}`, { method: "PUT", body: JSON.stringify({ to, amount }) })).status;
+  async put(id, to, amount = "25 USDC", customer = undefined) {
+    const body = JSON.stringify({ to, amount, customer });
+    return (await this.fetch(`/payouts/${id}`, { method: "PUT", body })).status;
   }
 
   async get(id) {
     return (await this.fetch(`/payouts/${id}`)).json();
+  }
+
+  /** Return the account, with its `number`, `balances` and `deposits`. PUT creates it. */
+  async customer(id, method = "GET") {
+    return (await this.fetch(`/customers/${id}`, { method })).json();
   }
 
   /** Return the payout once an event has given it one of these statuses, or it has ended with one. */

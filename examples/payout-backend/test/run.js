@@ -35,7 +35,9 @@ const relay = createServer((socket) => {
 await once(relay.listen(0, "127.0.0.1"), "listening");
 
 await run("tsc", "--outDir", folder);
+// The two files take turns, because the webhook goes to one backend, and sweeps change the balance that pays.
+const tests = "node --test test/decide.test.js test/payouts.test.js && node --test test/deposits.test.js";
 await run("renclave", "sandbox",
   "--webhook", `http://127.0.0.1:${relay.address().port}/webhook`, "--webhook-secret-file", `${folder}/webhook.secret`,
-  "--", "node", "--test", "test/decide.test.js", "test/payouts.test.js");
+  "--", "sh", "-c", tests);
 process.exit(0);
