@@ -125,7 +125,7 @@ def test_a_wallet_with_any_seed_data_is_found_in_the_log_and_swept_or_recovered(
         ledger.deposit(on_evm.deposit_address(data), dollars=5)
     option = f"--data-base64 {base64.b64encode(scattered[0].encode()).decode()}"
     assert states(on_evm.sweep(f"{option} --min 6")) == {scattered[0]: "empty"}
-    listing = re.search(r"(?s)```sh\n(echo address,.*?)renclave", (ROOT / "docs/guides/deposits.md").read_text())[1]
+    listing = re.search(r"(?s)```sh\n(echo address,.*?)renclave", (ROOT / "docs/guides/sweeps.md").read_text())[1]
     on_evm.run(listing.replace("audit.jsonl", str(on_evm.instance.settings["AUDIT_FILE"])))
     assert states(on_evm.sweep("--file scattered.csv")) == dict.fromkeys(scattered, "swept")
     assert ledger.dollars(on_evm.hot) == 20 * DOLLAR
