@@ -24,6 +24,9 @@ package struct LoggedSweep: Equatable, Sendable {
         case open(transactions: [[UInt8]])
         /// It has succeeded in a final block.
         case mined(transaction: [UInt8], block: Int64)
+        /// It can no longer be mined, but the node has pruned the blocks that would show whether it was. The book
+        /// assumes that it was, right after the block at which its balance was read.
+        case unknown(transactions: [[UInt8]], after: Int64)
     }
 
     /// nil for a transaction that was signed without one.
@@ -43,8 +46,25 @@ package struct LoggedSweep: Equatable, Sendable {
 
     var transactions: [[UInt8]] {
         switch outcome {
-        case .open(let transactions): transactions
+        case .open(let transactions), .unknown(let transactions, _): transactions
         case .mined(let transaction, _): [transaction]
         }
     }
+
+    /// nil while it is open.
+    var outflow: Outflow? {
+        switch outcome {
+        case .open: nil
+        case .mined(let transaction, let block): Outflow(transaction: transaction, block: block, amount: amount)
+        case .unknown(let transactions, let block):
+            transactions.first.map { Outflow(transaction: $0, block: block + 1, amount: amount) }
+        }
+    }
+}
+
+/// What one transaction took from a holding.
+struct Outflow: Equatable, Sendable {
+    let transaction: [UInt8]
+    let block: Int64
+    let amount: Amount
 }

@@ -62,8 +62,13 @@ package struct BookedDeposit: Equatable, Sendable {
         self.sweep = sweep
     }
 
-    /// Whether some of it is still on the address. A holding's book is loaded with these deposits.
-    package var isOpen: Bool { unswept != .zero }
+    /// Whether its holding's book is loaded with it.
+    ///
+    /// An uncredited deposit holds the later money even if its own seems to have left. After a lost journal, the book
+    /// can't tell that a sweep had skipped it as an accepted remainder.
+    package var isOpen: Bool { hasMoney || state == .received || state == .held }
+
+    var hasMoney: Bool { unswept != .zero }
 
     /// The deposit after a request, which is harmless to repeat; nil if its state conflicts with the request.
     ///
@@ -71,7 +76,7 @@ package struct BookedDeposit: Equatable, Sendable {
     package func after(_ request: Request) -> BookedDeposit? {
         var changed = self
         switch (request, state) {
-        case (.credit, _): changed.state = isOpen ? .credited : .swept
+        case (.credit, _): changed.state = hasMoney ? .credited : .swept
         case (.hold, .received), (.hold, .held): changed.state = .held
         case (.release, .held), (.release, .received): changed.state = .received
         case (.hold, _), (.release, _): return nil
