@@ -512,7 +512,8 @@ let tests: [Target] = [
     .tests(
         "Tool/SignerTests",
         [
-            "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent", "LogGaps", "ModelKit", "Networks",
+            "ChainNaming", "Chains", "Contract", "DepositBook", "GatewayAccess", "Intent", "LogGaps", "ModelKit",
+            "Networks",
             "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives",
             "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "Timing", "VectorKit",
             .nioHTTP1,

@@ -20,6 +20,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
     _ = DeepJSON.result(in: bytes)
     readAsNodeReply(bytes)
+    readAsDepositQuery(Substring(String(decoding: bytes.prefix(1000), as: UTF8.self)))
     if let node = try? JSONNode(parsing: bytes) {
         readAsSolanaOrTronReply(node)
         readAsHistory(node)
@@ -42,6 +43,12 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(again?.encoded() == transaction.encoded())
     }
     return 0
+}
+
+private func readAsDepositQuery(_ query: Substring) {
+    _ = try? AddressSelection(parameter: String(query.prefix(8)), query: query.dropFirst(8), percentDecoded: { $0 })
+    guard let cursor = (try? DepositSelection(query: query, percentDecoded: { $0 }))?.after else { return }
+    precondition(DepositCursor(cursor.text) == cursor, "a cursor means another")
 }
 
 private func readAsNodeReply(_ bytes: [UInt8]) {

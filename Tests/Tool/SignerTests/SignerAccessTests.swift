@@ -36,6 +36,10 @@ struct SignerAccessTests {
             ("POST /payments/confirm", "repair"), ("POST /payments/recover", "repair"),
             ("POST /payments/check", "pay read repair"), ("GET /payments/confirm", "pay read repair"),
             ("GET /metrics", "pay read repair"), ("POST /sweeps", "pay"), ("GET /sweeps/a", "pay read repair"),
+            ("GET /deposit_addresses/1", "pay"), ("GET /deposits", "pay read repair"),
+            ("POST /deposits/a/credit", "pay"), ("POST /deposits/a/hold", "pay"),
+            ("POST /deposits/a/release", "pay repair"), ("POST /deposit_watch/check", "pay read repair"),
+            ("POST /deposit_watch/accept", "repair"),
         ])
     func roles(line: String, permitted: String) {
         for role in ["pay", "read", "repair"] {
@@ -44,6 +48,11 @@ struct SignerAccessTests {
         }
         #expect(refusal(of: line, token: nil) == .tokenRequired)
         #expect(refusal(of: line, token: "other") == .badToken)
+    }
+
+    @Test("only a client that may pay counts as the backend", arguments: SignerRole.allCases)
+    func backend(role: SignerRole) {
+        #expect(SignerAccess.Pass.role(role).mayPay == (role == .pay))
     }
 
     @Test("the URL's token works only in the path, and a role's token only in the header")
