@@ -250,6 +250,13 @@ let payments: [Target] = [
         ], optimized: .keepingActorHops),
     .system("Payments/CMalloc"),
     .module(
+        "Payments/ChainTransfers",
+        [
+            "ChainNaming", "Chains", "Contract", "Intent", "Networks", "NodeAccess", "SignerAPI", "TextFormats",
+            "Timing",
+        ],
+        optimized: .keepingActorHops),
+    .module(
         "Payments/SignerClient",
         [
             "ChainNaming", "Contract", "GatewayAccess", "HTTPClient", "NodeAccess", "NodeCache", "PaymentLists",
@@ -272,24 +279,24 @@ let payments: [Target] = [
     .module(
         "Payments/Signer",
         [
-            "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
-            "HTTPClient", "Intent", "LocalServer", "LogGaps", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
-            "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText",
-            "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "SignerAPI",
-            "SignerClient", "Tables", "TextFormats", "Timing", "URLText", "VerifiedLog", "Wallets", "WebhookSigning",
-            .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
+            "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "ChainTransfers", "Chains", "Contract", "GatewayAPI",
+            "GatewayAccess", "HTTPClient", "Intent", "LocalServer", "LogGaps", "Networks", "NodeAccess", "NodeCache",
+            "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum",
+            "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations",
+            "SignerAPI", "SignerClient", "Tables", "TextFormats", "Timing", "URLText", "VerifiedLog", "Wallets",
+            "WebhookSigning", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
         ], optimized: .keepingActorHops),
 ]
 
-/// Reports and reconciliation. Of the payments' modules, it imports only the access to nodes.
+/// Reports and reconciliation. Of the payments' modules, it imports only those that read nodes.
 let books: [Target] = [
     .module("Books/AuditReports", ["AuditLog", "AuditReader", "Intent", "SignedOperations", "TextFormats"]),
     .module(
         "Books/Books",
         [
-            "AuditLog", "AuditReader", "AuditReports", "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent",
-            "Networks", "NodeAccess", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
-            "Session", "SignedOperations", "TextFormats",
+            "AuditLog", "AuditReader", "AuditReports", "ChainNaming", "ChainTransfers", "Chains", "Contract",
+            "GatewayAccess", "Intent", "Networks", "NodeAccess", "Primitives", "Protocol", "Quorum", "QuotedText",
+            "RuleAnalysis", "Rules", "Session", "SignedOperations", "TextFormats",
         ], optimized: .never),
 ]
 
@@ -355,11 +362,11 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/OperatorCommands",
         [
-            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "CommandKit", "Console",
-            "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "NodeAccess", "Operations",
-            "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "Rules",
-            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "SignerAPI", "SignerClient",
-            "TextFormats", "VerifiedLog", .argumentParser,
+            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "ChainTransfers",
+            "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks",
+            "NodeAccess", "Operations", "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum",
+            "QuotedText", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer",
+            "SignerAPI", "SignerClient", "TextFormats", "VerifiedLog", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",
@@ -502,8 +509,8 @@ let tests: [Target] = [
     .tests(
         "Tool/BooksTests",
         [
-            "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "Contract", "Intent", "Networks",
-            "NodeAccess", "Operations", "ProcessKit", "Protocol", "RuleAnalysis", "Rules", "Session",
+            "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "ChainTransfers", "Contract", "Intent",
+            "Networks", "NodeAccess", "Operations", "ProcessKit", "Protocol", "RuleAnalysis", "Rules", "Session",
             "SignedOperations", "Signer", "SignerAPI", "TextFormats", "Timing", "VectorKit", "VerifiedLog",
         ]),
     .tests(
@@ -512,11 +519,10 @@ let tests: [Target] = [
     .tests(
         "Tool/SignerTests",
         [
-            "ChainNaming", "Chains", "Contract", "DepositBook", "GatewayAccess", "Intent", "LogGaps", "ModelKit",
-            "Networks",
-            "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives",
-            "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "Timing", "VectorKit",
-            .nioHTTP1,
+            "ChainNaming", "ChainTransfers", "Chains", "Contract", "DepositBook", "GatewayAccess", "Intent", "LogGaps",
+            "ModelKit", "Networks", "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists",
+            "Primitives", "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "Timing",
+            "VectorKit", .nioHTTP1,
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),
@@ -587,8 +593,8 @@ let fuzzers: [Target] = [
     .fuzz(
         "Tool/FuzzRPC",
         [
-            "Books", "ChainNaming", "Chains", "Contract", "FuzzKit", "NodeAccess", "PaymentEngine", "Signer",
-            "SignerAPI", "TextFormats",
+            "Books", "ChainNaming", "ChainTransfers", "Chains", "Contract", "FuzzKit", "NodeAccess", "PaymentEngine",
+            "Signer", "SignerAPI", "TextFormats",
         ]),
     .fuzz("Tool/FuzzSandboxNode", ["FuzzKit", "SandboxChain", "TextFormats"]),
 ]

@@ -20,11 +20,12 @@ FOR_THE_TOOL = {"Client", "Members", "Payments", "Books", "Tool"}
 LAYERS = {
     "Intent": {"Chains", "Wallets"}, "ABI": {"Chains", "Wallets"}, "Rules": {"Chains", "Wallets"}, "Chains": {"Rules"},
     "RuleAnalysis": {"Session", "HTTPClient"}, "Console": {"Members"},
+    "ChainTransfers": {"DepositBook", "PaymentEngine"},
 }
 # A folder, and the other folders of the tool that its modules may need.
 WALLS = {"Client": set(), "Members": {"Client"}, "Payments": {"Client"}, "Books": {"Client", "Payments"}}
-# The only module of Payments that the books may import.
-NODE_ACCESS = "NodeAccess"
+# The only modules of Payments that the books may import.
+FOR_THE_BOOKS = {"NodeAccess", "ChainTransfers"}
 # Every other command module must not need Payments.
 COMMANDS_WITH_PAYMENTS = {"PaymentCommands", "OperatorCommands", "SandboxCommands", "RootCommand"}
 ENGINE = "PaymentEngine"
@@ -64,7 +65,7 @@ def wall_violations(name: str, targets: dict[str, dict]) -> list[str]:
         return []
     crossing = {each for each in modules_in(name, targets) if folder_of(targets[each]) in forbidden}
     if folder == "Books":
-        crossing |= {each for each in imports_of(target) - {NODE_ACCESS} if folder_of(targets[each]) == "Payments"}
+        crossing |= {each for each in imports_of(target) - FOR_THE_BOOKS if folder_of(targets[each]) == "Payments"}
     return [f"{name} needs {each}" for each in sorted(crossing)]
 
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 package import Networks

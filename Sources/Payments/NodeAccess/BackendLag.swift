@@ -13,7 +13,7 @@ enum BackendLag {
     static let pauses: [Duration] = [50, 100, 200, 400, 800].map { Duration.milliseconds($0) }
 
     /// Agave's codes for a block that it doesn't have yet, one that it hasn't indexed yet, and `minContextSlot`.
-    private static let codes = [-32004, -32014, -32016]
+    static let codes = [-32004, -32014, -32016]
     /// Superbank's code for a skipped or lost slot, which `getBlockTime` also returns for one beyond its store.
     private static let missingSlotCode = -32009
     /// An error is short, so the results of ordinary calls aren't parsed twice.

@@ -23,6 +23,10 @@ package struct ChainReader: Sendable {
         package var lacksState = false
         /// Whether the node has refused this very call. Otherwise, other calls would probably fail too.
         package var isRefusal = false
+        /// Whether the node hasn't reached the block yet.
+        package var isLag = false
+        /// Whether the node has said that it's overloaded or not in sync.
+        package var isOverload = false
         /// The node's JSON-RPC error code.
         package let code: Int?
 
@@ -36,12 +40,21 @@ package struct ChainReader: Sendable {
 
     package let nodes: Nodes
     package let patience: NodePatience
+    /// nil to ask whichever node responds.
+    private var place: Int?
 
     package init(_ given: ChainNodes, chainID: Amount?, timeLimit: Duration, patience: NodePatience) {
         self.patience = patience
         let budget = AnswerBudget()
         let all = given.nodes.map { Node($0, timeLimit: timeLimit, budget: budget) }
         nodes = Nodes(all, on: given.chain ?? chainID.map(ChainName.init))
+    }
+
+    /// Asks only one of a signer's nodes, behind its payments.
+    package init(inBackgroundOf nodes: Nodes, at place: Int, patience: NodePatience) {
+        self.nodes = nodes
+        self.place = place
+        self.patience = patience
     }
 
     package var network: Network { nodes.network }
@@ -53,6 +66,11 @@ package struct ChainReader: Sendable {
 
     /// Calls JSON-RPC. The result `null` is nil.
     package func call(_ method: String, _ parameters: JSONValue...) async throws(Failure) -> JSONNode? {
+        try await call(method, with: parameters)
+    }
+
+    /// The same, with the parameters in a list.
+    package func call(_ method: String, with parameters: [JSONValue]) async throws(Failure) -> JSONNode? {
         try await ask { node throws(SignerError) in try await node.call(method, WrittenJSON(.array(parameters))) }
     }
 
@@ -84,7 +102,10 @@ package struct ChainReader: Sendable {
     }
 
     private func ask<Value>(_ work: (Node) async throws(SignerError) -> Value) async throws(Failure) -> Value {
-        try await patiently { () throws(SignerError) in try await nodes.withFailover(work) }
+        try await patiently { () throws(SignerError) -> Value in
+            guard let place else { return try await nodes.withFailover(work) }
+            return try await nodes.inBackground(at: place, work)
+        }
     }
 
     private func patiently<Value>(_ work: () async throws(SignerError) -> Value) async throws(Failure) -> Value {
@@ -94,6 +115,8 @@ package struct ChainReader: Sendable {
                 isRateLimit: error.slowDown != nil)
             failure.isRefusal = error.isOfNode
             failure.lacksState = error.isOfNode && NodeReply.lacksBlock(message: error.nodeMessage ?? "")
+            failure.isLag = nodes.all[0].isOnSolana && error.nodeCode.map(BackendLag.codes.contains) == true
+            failure.isOverload = error.isOfNode && error.isOf(.nodeUnavailable)
             throw failure
         }
     }

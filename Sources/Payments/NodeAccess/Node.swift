@@ -28,6 +28,8 @@ package struct Node: Sendable {
     var repeatsTimeouts = true
     /// Whether its errors can be a ``BackendLag``.
     var isOnSolana = false
+    /// Whether its calls give way to all others.
+    var isInBackground = false
     private let identity = UInt64.random(in: 0...UInt64.max)
 
     /// - Parameter budget: all nodes share one.
@@ -52,7 +54,7 @@ package struct Node: Sendable {
     package func call(_ method: String, _ parameters: WrittenJSON?) async throws(SignerError) -> JSONNode? {
         let claim = AnswerBudget.Claim(on: budget, for: .signer)
         defer { withExtendedLifetime(claim) {} }
-        return try result(of: method, in: await send(method, parameters, as: Self.purpose(of: method), claim))
+        return try result(of: method, in: await send(method, parameters, as: purpose(of: method), claim))
     }
 
     /// A client's call, whose result the signer does not read.
@@ -100,7 +102,7 @@ package struct Node: Sendable {
         let claim = AnswerBudget.Claim(on: budget, for: .signer)
         defer { withExtendedLifetime(claim) {} }
         let posted = address.request(posting: request.compact(), to: path)
-        let (reply, isLimited) = try await send(posted, for: path, as: Self.purpose(of: path), claim)
+        let (reply, isLimited) = try await send(posted, for: path, as: purpose(of: path), claim)
         if isLimited { throw limit(of: path, retryAfter: reply.headers.first(name: "Retry-After")) }
         if reply.status == 404 {
             throw unavailable("does not serve \(path). Use a node URL that also serves that path")
@@ -119,8 +121,11 @@ package struct Node: Sendable {
         return value
     }
 
-    private static func purpose(of method: String) -> NodeQueue.Purpose {
-        ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) ? .broadcast : .read
+    private func purpose(of method: String) -> NodeQueue.Purpose {
+        if ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) {
+            return .broadcast
+        }
+        return isInBackground ? .background : .read
     }
 
     /// Repeats a read after a server error, a reset, a timeout or a backend's lag. A broadcast may have arrived, so
@@ -128,7 +133,7 @@ package struct Node: Sendable {
     private func send(
         _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
-        guard purpose == .read else { return try await sendOnce(request, for: method, as: purpose, claim) }
+        guard purpose.isRead else { return try await sendOnce(request, for: method, as: purpose, claim) }
         var (afterFailure, afterLag) = (Self.pauses[...], BackendLag.pauses[...])
         while true {
             do throws(SignerError) {
@@ -171,7 +176,7 @@ package struct Node: Sendable {
     private func limit(of method: String, retryAfter: String?) -> SignerError {
         var failure = unavailable("is rate limiting requests")
         // A node can accept a transaction and still report a limit.
-        if Self.purpose(of: method) == .read { failure.askToSlowDown(SlowDown(retryAfter: retryAfter)) }
+        if purpose(of: method).isRead { failure.askToSlowDown(SlowDown(retryAfter: retryAfter)) }
         return failure
     }
 

@@ -63,7 +63,7 @@ final class NodeGate: Sendable {
                 status: reply.status, retryAfter: reply.headers.first(name: "Retry-After"), body: reply.body,
                 at: clock.now)
             if purpose != .client { queue.withLock { $0.record(limit, for: ticket, startedAt: start, at: now) } }
-            guard limit != nil, purpose == .read else { return .response(reply, isLimited: limit != nil) }
+            guard limit != nil, purpose.isRead else { return .response(reply, isLimited: limit != nil) }
             refusal = .response(reply, isLimited: true)
             patience -= now - start
         }

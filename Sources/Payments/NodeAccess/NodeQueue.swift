@@ -13,6 +13,10 @@ struct NodeQueue: Sendable {
         case read
         /// The client gets the node's own response. Its refusal sets no limit, so a costly method can't stall payments.
         case client
+        /// A read that no payment waits for.
+        case background
+
+        var isRead: Bool { self == .read || self == .background }
     }
 
     /// A call, from its first wait until its response.

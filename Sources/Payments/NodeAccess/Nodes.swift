@@ -100,6 +100,16 @@ package final class Nodes: Sendable {
         }
     }
 
+    /// Does the work with one node, behind other calls. A failure doesn't change the preferred node.
+    func inBackground<Value>(
+        at place: Int, _ work: (Node) async throws(SignerError) -> Value
+    ) async throws(SignerError) -> Value {
+        try await verify(place)
+        var node = all[place]
+        node.isInBackground = true
+        return try await work(node)
+    }
+
     /// A client's call, whose result the signer does not read.
     package func pass(
         _ method: String, _ parameters: WrittenJSON?, keptIn reservation: AnswerBudget.Reservation

@@ -78,7 +78,7 @@ def test_doctor_a_payment_and_a_reconciliation_of_tokens_work_through_it(trial, 
 
     def reads(url):
         report, = json.loads(business.run(f"renclave doctor --json --node tron={url} || true").stdout)["nodes"]
-        return next(each for each in report["checks"] if each["name"] == "reads")
+        return next(each for each in report["checks"] if each["name"] == "deposits")
 
     assert reads(proxy.url)["result"] == "ok"
     without_logs = reads(stack.enter_context(Port(ledger.node, "/wallet").running()).url)

@@ -56,10 +56,11 @@ def test_doctor_accepts_a_backend_that_lags_or_limits_but_not_one_that_omits_the
     node.lag = lambda: 2 * ("id_or_num" in node.calls[-1][1])
     left = refuse_once(node, "jsonrpc")
     checks = examine(payer)
-    assert (checks["history"]["result"], checks["reads"]["result"]) == ("warning", "ok") and not left
+    assert (checks["history"]["result"], checks["reads"]["result"]) == ("warning", "ok")
+    assert checks["deposits"]["result"] == "ok" and not left
     node.log_lag = lambda: 20
-    reads = examine(payer)["reads"]
-    assert reads["result"] == "warning" and "omits events" in reads["finding"]
+    events = examine(payer)["deposits"]
+    assert events["result"] == "warning" and "/jsonrpc. The node hasn't reached" in events["finding"]
 
 
 def test_a_snapshot_without_the_receipts_pays_nothing_twice_and_new_payments_continue(payer, tron):

@@ -5,6 +5,7 @@ import Intent
 import Testing
 
 @testable import Books
+@testable import ChainTransfers
 
 /// A block's number is its time. The period ends at 100.
 @Suite("a balance at the end of a period")

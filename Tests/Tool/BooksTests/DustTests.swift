@@ -7,6 +7,7 @@ import TextFormats
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 
 @Suite("dust in a statement")
 struct DustTests {

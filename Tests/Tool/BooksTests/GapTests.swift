@@ -10,6 +10,7 @@ import VectorKit
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 @testable import NodeAccess
 
 @Suite("the books of a history with gaps")

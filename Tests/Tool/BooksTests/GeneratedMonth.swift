@@ -9,6 +9,7 @@ import TextFormats
 import VectorKit
 
 @testable import Books
+@testable import ChainTransfers
 
 /// A business on Base and Tron: its audit log, and what the chains did in a month and before it.
 struct GeneratedMonth {

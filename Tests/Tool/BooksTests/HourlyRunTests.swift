@@ -11,6 +11,7 @@ import VectorKit
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 @testable import NodeAccess
 
 @Suite("hourly runs on a node that prunes and fails")

@@ -10,6 +10,7 @@ import TextFormats
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 @testable import NodeAccess
 
 @Suite("a past period on a node without old states")

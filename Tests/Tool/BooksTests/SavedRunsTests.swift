@@ -7,6 +7,7 @@ import Testing
 import TextFormats
 
 @testable import Books
+@testable import ChainTransfers
 
 @Suite("the balances that hourly runs save")
 struct SavedRunsTests {

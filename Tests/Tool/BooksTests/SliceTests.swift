@@ -4,6 +4,7 @@
 import Testing
 
 @testable import Books
+@testable import ChainTransfers
 
 struct SliceTests {
     private func calls(for blocks: Int64, limit: Int64, _ size: inout PageSize) -> Int {

@@ -6,6 +6,7 @@ import Intent
 import TextFormats
 
 @testable import Books
+@testable import ChainTransfers
 @testable import NodeAccess
 
 /// A Solana node for transfers of lamports, without fees. Every seventh slot is skipped, and each takes a second.

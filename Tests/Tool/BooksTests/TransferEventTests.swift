@@ -8,6 +8,7 @@ import TextFormats
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 @testable import NodeAccess
 
 @Suite("the events that a provider lists")

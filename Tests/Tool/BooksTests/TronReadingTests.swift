@@ -5,6 +5,7 @@ import Intent
 import Testing
 
 @testable import Books
+@testable import ChainTransfers
 
 /// The period ends with block 100.
 struct TronReadingTests {
@@ -72,7 +73,7 @@ struct TronReadingTests {
     @Test("Pages cover each block once, and end where a resumed run's do")
     func pages() {
         let expected: [ClosedRange<Int64>] = [8...10, 11...20, 21...23]
-        #expect(TronBlocks.pages(after: 7, through: 23) == expected)
-        #expect(TronBlocks.pages(after: 23, through: 23).isEmpty)
+        #expect(TronQueries.pages(after: 7, through: 23) == expected)
+        #expect(TronQueries.pages(after: 23, through: 23).isEmpty)
     }
 }

@@ -2,18 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
 import TextFormats
-
-/// A finalized block.
-struct BlockMark: Equatable, Sendable {
-    /// On Solana, its slot.
-    let number: Int64
-    /// Milliseconds since 1970.
-    let time: Int64
-}
 
 /// One asset of one address.
 struct Holding: Hashable, Sendable {
@@ -146,18 +139,4 @@ struct ChainHistory: Sendable {
                 && execution.holdings.allSatisfy { execution.block <= opening.position(of: $0).number }
         }
     }
-}
-
-extension JSONNode {
-    /// A number in any form that nodes use. It is small enough for sums, and for seconds as milliseconds.
-    func whole() throws -> Int64 { Int64(try amount(bits: 52).low) }
-
-    /// Nodes send at most 32 MiB.
-    func list() throws -> [JSONNode] { try elements(atMost: 1 << 20) }
-}
-
-extension JSONValue {
-    static func quantity(_ number: Int64) -> JSONValue { .string("0x" + String(number, radix: 16)) }
-
-    static func data(_ bytes: [UInt8]) -> JSONValue { .string("0x" + Hex.encode(bytes)) }
 }

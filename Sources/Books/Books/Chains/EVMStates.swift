@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -14,7 +15,7 @@ struct EVMStates: Sendable {
     private static let delegation: [UInt8] = [0xEF, 0x01, 0x00]
 
     let scope: ChainScope
-    let call: EVMHistory.Call
+    let call: EVMQueries.Call
 
     private func required(_ method: String, _ address: String, at block: Int64) async throws -> JSONNode {
         let result = try await scope.slices.response("\(method) \(address) \(block)") {
@@ -80,18 +81,12 @@ struct EVMStates: Sendable {
         guard holding.asset != Flow.coin else {
             return try await required("eth_getBalance", holding.address, at: block).amount()
         }
-        let data = TransferEvents.balanceCall(of: try scope.bytes(of: holding.address))
-        let output: JSONNode?
-        do {
-            output = try await scope.slices.response("balanceOf \(holding.asset) \(holding.address) \(block)") {
-                try await call("eth_call", [["to": .string(holding.asset), "data": .data(data)], .quantity(block)])
+        let holder = try scope.bytes(of: holding.address)
+        return try await EVMQueries.balance(of: holder, in: holding.asset, at: .quantity(block)) { parameters in
+            try await scope.slices.response("balanceOf \(holding.asset) \(holding.address) \(block)") {
+                try await call("eth_call", parameters)
             }
-        } catch let failure as ChainReader.Failure where failure.isRevert {
-            return nil
         }
-        // Before a token is deployed, its address has no code.
-        guard let bytes = try output?.hex(), bytes.isEmpty || bytes.count == 32 else { return nil }
-        return Amount(bytes: bytes)
     }
 
     /// Where an address can have code that no run has seen. Both a deployment and a delegation raise its nonce.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -15,7 +16,7 @@ struct EVMTransactions: Sendable {
     private static let mostSearches = 20
 
     let events: TransferEvents
-    let call: EVMHistory.Call
+    let call: EVMQueries.Call
 
     private var scope: ChainScope { events.scope }
 

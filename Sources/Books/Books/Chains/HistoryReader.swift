@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import NodeAccess
 import Synchronization
 
@@ -20,39 +21,12 @@ protocol HistoryReader: Sendable {
 }
 
 extension ChainReader.Failure {
-    static var unreadable: Self { Self("The node sent a response that can't be read.") }
-
     static var behind: Self {
         Self(
             """
             The node hasn't reached the block where the last reconciliation stopped. Wait for it to sync, or use \
             another node.
             """)
-    }
-
-    static func lacksState(of block: String) -> Self { lacksHistory("the state of \(block)") }
-
-    /// For what the node has dropped for good.
-    static func lacksHistory(_ what: String) -> Self {
-        var failure = lacks(what)
-        (failure.lacksState, failure.isRefusal) = (true, true)
-        return failure
-    }
-
-    static func lacks(_ what: String) -> Self {
-        Self("The node doesn't have \(what). Use a node that keeps its history.")
-    }
-
-    /// Tries a call three times, because a run makes thousands, and providers fail a few at random.
-    static func retrying<Value>(_ call: () async throws -> Value) async throws -> Value {
-        for _ in 0..<2 {
-            do {
-                return try await call()
-            } catch let failure as ChainReader.Failure {
-                if failure.isRevert || failure.lacksState || failure.isRateLimit { throw failure }
-            }
-        }
-        return try await call()
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import NodeAccess
 import TextFormats
@@ -19,7 +20,7 @@ struct NonceFinder {
     private var sent: [Int64: Int64]?
 
     /// It searches the blocks of the address's period that the node still has.
-    init(address: String, in history: ChainHistory, scope: ChainScope, call: @escaping EVMHistory.Call) {
+    init(address: String, in history: ChainHistory, scope: ChainScope, call: @escaping EVMQueries.Call) {
         let coin = Holding.coin(of: address)
         self.address = address
         first = (history.gaps.lost[coin] ?? history.opening.position(of: coin)).number

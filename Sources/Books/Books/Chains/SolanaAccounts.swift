@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Chains
 import Contract
 import Intent
@@ -25,8 +26,6 @@ final class SolanaAccounts: Sendable {
         var entries: [Entry]?
     }
 
-    /// The most that QuickNode's trial accepts in one call. Each account's history takes a call of its own anyway.
-    private static let mostAccounts = 5
     private static let mostStatuses = 256
 
     /// By the key of the account that has each.
@@ -35,7 +34,7 @@ final class SolanaAccounts: Sendable {
     private let opening: ChainState
     private let last: BlockMark
     private let calls: SolanaQueries
-    private let records = Mutex<[String: SolanaRecord]>([:])
+    private let records = Mutex<[String: SolanaEffect]>([:])
 
     init(_ holdings: [String: Holding], in scope: ChainScope, period: ChainHistory, calls: SolanaQueries) {
         self.holdings = holdings
@@ -56,8 +55,7 @@ final class SolanaAccounts: Sendable {
             case .failure(let failure):
                 for address in scope.addresses { gaps.unread[Holding(address: address, asset: mint)] = failure }
             case .success(let account):
-                guard let program = account.owner.flatMap(SolanaProgram.init), [.token, .token2022].contains(program)
-                else { continue }
+                guard let program = account.tokenProgram else { continue }
                 for address in scope.addresses {
                     let key = try program.associatedAccount(of: scope.bytes(of: address), mint: scope.bytes(of: mint))
                     guard let key else { continue }
@@ -71,7 +69,8 @@ final class SolanaAccounts: Sendable {
     private static func accounts(
         _ keys: [String], _ scope: ChainScope, _ calls: SolanaQueries
     ) async throws -> [Result<SolanaQueries.Account, ChainReader.Failure>] {
-        let groups = stride(from: 0, to: keys.count, by: mostAccounts).map { Array(keys[$0...].prefix(mostAccounts)) }
+        let size = SolanaQueries.mostAccounts
+        let groups = stride(from: 0, to: keys.count, by: size).map { Array(keys[$0...].prefix(size)) }
         let results = try await scope.attempts("balances", groups) {
             try await calls.accounts($0, reaching: scope.finalized.number)
         }
@@ -161,12 +160,12 @@ final class SolanaAccounts: Sendable {
         }
     }
 
-    private func record(of entry: Entry) async throws -> SolanaRecord {
+    private func record(of entry: Entry) async throws -> SolanaEffect {
         if let known = records.withLock({ $0[entry.id] }) { return known }
         let response = try await scope.slices.response("getTransaction \(entry.id)") {
             try await self.calls.transaction(entry)
         }
-        guard let response, let record = try? SolanaRecord(response, id: entry.id, holdings: holdings, scope: scope)
+        guard let response, let record = try? SolanaEffect(response, id: entry.id, holdings: holdings, scope: scope)
         else {
             var failure = ChainReader.Failure(
                 "This release can't read the transaction \(entry.id). Look it up in a block explorer.")

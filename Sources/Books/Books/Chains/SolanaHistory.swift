@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import NodeAccess
 import TextFormats
@@ -95,14 +96,5 @@ struct SolanaHistory: HistoryReader {
 }
 
 extension SolanaHistory {
-    init(node: ChainReader) {
-        self.init(call: { method, parameters in
-            switch parameters.count {
-            case 0: return try await node.call(method)
-            case 1: return try await node.call(method, parameters[0])
-            case 2: return try await node.call(method, parameters[0], parameters[1])
-            default: return try await node.call(method, parameters[0], parameters[1], parameters[2])
-            }
-        })
-    }
+    init(node: ChainReader) { self.init(call: { try await node.call($0, with: $1) }) }
 }

@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
 import TextFormats
 
-/// Finds the `Transfer` events of the addresses with `eth_getLogs`, which EVM chains and Tron both have.
+/// Finds the `Transfer` events of the addresses, in slices that a later run resumes.
 struct TransferEvents: Sendable {
     /// One event that concerns the addresses.
     struct Event: Sendable {
@@ -22,36 +23,17 @@ struct TransferEvents: Sendable {
         let addresses: [String]
     }
 
-    /// What tells an event from an equal one. Providers repeat events, and list those of a reorg as removed.
-    private struct Identity: Hashable {
-        let transaction: [UInt8]
-        let blockHash: [UInt8]?
-        /// nil if the node tells none, so that equal events can't be told from repeated ones.
-        let index: Int64?
-    }
-
-    /// The error code for pruned history, from EIP-4444. Fewer blocks don't help.
-    private static let prunedCode = 4444
-    /// The Keccak-256 of `Transfer(address,address,uint256)`.
-    private static let topic = Hex.decode("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef") ?? []
-
     let scope: ChainScope
-    let getLogs: @Sendable (JSONValue) async throws -> JSONNode?
-
-    /// The call data of `balanceOf(address)`.
-    static func balanceCall(of holder: [UInt8]) -> [UInt8] { [0x70, 0xA0, 0x82, 0x31] + Amount(bytes: holder).word }
+    let getLogs: EventQuery.GetLogs
 
     /// nil unless the log is a transfer that concerns the addresses.
-    func flow(in log: JSONBody) throws -> Flow? {
-        let topics = try log["topics"]?.list().map { try $0.hex(count: 32) } ?? []
-        guard topics.count == 3, topics[0] == Self.topic, let data = try log["data"]?.hex(), data.count == 32 else {
-            return nil
-        }
-        func text(_ bytes: [UInt8]) -> String { scope.chain.address(Array(bytes.suffix(20))).description }
+    func flow(in log: JSONBody) throws -> Flow? { try TransferEvent(log: log.node).flatMap { flow(of: $0) } }
+
+    private func flow(of event: TransferEvent) -> Flow? {
+        func text(_ bytes: [UInt8]) -> String { scope.chain.address(bytes).description }
         let flow = Flow(
-            asset: text(try log.required("address").hex()), from: text(topics[1]), to: text(topics[2]),
-            amount: Amount(bytes: data))
-        return scope.concerns(flow) ? flow : nil
+            asset: text(event.token), from: text(event.sender), to: text(event.recipient), amount: event.amount)
+        return event.isStandard && scope.concerns(flow) ? flow : nil
     }
 
     /// Passes on each event after the first block, up to the last, once. Each page is saved as a slice.
@@ -61,7 +43,7 @@ struct TransferEvents: Sendable {
         var size = PageSize()
         defer { scope.slices.endProgress() }
         for (place, group) in groups.enumerated() {
-            let words = try group.addresses.map { JSONValue.data(Amount(bytes: try scope.bytes(of: $0)).word) }
+            let words = try group.addresses.map { TransferEvent.topic(of: try scope.bytes(of: $0)) }
             let members = Set(group.addresses)
             for (turn, isOutgoing) in [true, false].enumerated() {
                 var done = first
@@ -109,65 +91,26 @@ struct TransferEvents: Sendable {
         return groups
     }
 
-    /// Asks for as many of the blocks as the node accepts. A page is a list of its last block and the responses.
+    /// A saved page is a list of its last block and the responses.
     private func firstPage(
         of blocks: ClosedRange<Int64>, _ words: [JSONValue], isOutgoing: Bool, _ size: inout PageSize
     ) async throws -> JSONNode {
-        let tokens = JSONValue.array(try scope.tokens.sorted().map { .data(try scope.bytes(of: $0)) })
-        var spareTries = 2
-        while true {
-            let count = min(size.blocks, Int64(blocks.count))
-            let last = blocks.lowerBound + count - 1
-            var page = Array("[\(last)".utf8)
-            do {
-                for start in stride(from: 0, to: words.count, by: size.addresses) {
-                    let own = JSONValue.array(Array(words[start...].prefix(size.addresses)))
-                    let topics: [JSONValue] = isOutgoing ? [own] : [.null, own]
-                    let logs = try await getLogs([
-                        "fromBlock": .quantity(blocks.lowerBound), "toBlock": .quantity(last), "address": tokens,
-                        "topics": .array([.data(Self.topic)] + topics),
-                    ])
-                    guard let logs else { throw ChainReader.Failure.lacks("the events of block \(blocks.lowerBound)") }
-                    page += [UInt8(ascii: ",")] + logs.written
-                }
-                size.accept(count)
-                return try JSONNode(parsing: page + [UInt8(ascii: "]")])
-            } catch let failure as ChainReader.Failure where !failure.isRateLimit {
-                guard failure.code != Self.prunedCode else { throw failure }
-                if size.refuse(count, addresses: words.count) { continue }
-                guard spareTries > 0 else { throw failure }
-                spareTries -= 1
-            }
-        }
+        let query = EventQuery(
+            tokens: try scope.tokens.sorted().map { try scope.bytes(of: $0) }, holders: words,
+            directions: [isOutgoing ? .outgoing : .incoming], getLogs: getLogs)
+        let page = try await query.page(of: blocks, &size)
+        var saved = Array("[\(page.blocks.upperBound)".utf8)
+        for response in page.responses { saved += [UInt8(ascii: ",")] + response.written }
+        return try JSONNode(parsing: saved + [UInt8(ascii: "]")])
     }
 
     /// - Returns: the last block of the page.
     private func read(_ page: JSONNode, after first: Int64, _ take: (Event) -> Void) throws -> Int64 {
         let parts = try page.list()
         guard let last = try parts.first?.whole(), last > first else { throw page.refusal(.outOfRange, "is empty") }
-        var listed: [(identity: Identity, event: Event)] = []
-        var removed: Set<Identity> = []
-        for node in try parts.dropFirst().flatMap({ try $0.list() }) {
-            let log = try node.object()
-            guard let flow = try flow(in: log) else { continue }
-            let identity = try Identity(
-                transaction: log.required("transactionHash").hex(count: 32), blockHash: log["blockHash"]?.hex(),
-                index: log["logIndex"]?.whole())
-            if try log["removed"]?.truth() == true {
-                removed.insert(identity)
-                continue
-            }
-            // Another page asks for the other blocks.
-            let block = try log.required("blockNumber").whole()
-            guard block > first, block <= last else { continue }
-            listed.append((identity, Event(transaction: identity.transaction, block: block, flow: flow)))
-        }
-        listed.removeAll { removed.contains($0.identity) }
-        // A transaction is in one block only.
-        let blocks = Dictionary(listed.map { ($0.identity.transaction, $0.identity) }) { _, later in later }
-        var taken: Set<Identity> = []
-        for (identity, event) in listed where blocks[identity.transaction]?.blockHash == identity.blockHash {
-            if identity.index == nil || taken.insert(identity).inserted { take(event) }
+        for entry in try EventPage(blocks: (first + 1)...last, responses: Array(parts.dropFirst())).entries() {
+            guard let flow = flow(of: entry.event) else { continue }
+            take(Event(transaction: entry.transaction, block: entry.block, flow: flow))
         }
         return last
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -11,8 +12,6 @@ struct TronBalances {
 
     /// So many balances are read between two questions for the solid block.
     private static let groupSize = 16
-    /// The newest blocks may not have reached every node behind the URL.
-    private static let headMargin: Int64 = 5
 
     private let blocks: TronBlocks
     private let node: TronQueries
@@ -221,7 +220,7 @@ struct TronBalances {
         // A reorg can change these, so they aren't saved.
         var unsaved = scope
         unsaved.slices = SavedSlices()
-        let top = min(solid + TronReading.spread, head - Self.headMargin)
+        let top = TronReading.lastBlock(solid: solid, head: head)
         unsettled = try await executions(after: solid, through: top, withCoins: withCoins, in: unsaved)
     }
 

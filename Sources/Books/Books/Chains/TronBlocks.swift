@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -30,10 +31,6 @@ struct TronBlocks: Sendable {
 
     /// One run reads at most a day's blocks.
     static let mostInRun: Int64 = 28_800
-    /// A block has about half a megabyte of JSON, and eight responses at a time must fit into the client's 64 MiB.
-    private static let blocksInPage: Int64 = 10
-    /// How many blocks may be empty before the first receipt.
-    private static let mostProbes: Int64 = 256
     /// The fields with TRX that leaves the signer, and with its recipient, by the type of the transaction.
     private static let coinFields: [String: (amount: String, recipient: String?)] = [
         "TransferContract": ("amount", "to_address"), "TriggerSmartContract": ("call_value", "contract_address"),
@@ -56,21 +53,9 @@ struct TronBlocks: Sendable {
         digest = Hex.encode(SHA256.digest(Array(scope.addresses.sorted().joined(separator: " ").utf8)))
     }
 
-    /// Their ends are multiples of their size, so that a resumed run finds the saved ones.
-    static func pages(after first: Int64, through last: Int64) -> [ClosedRange<Int64>] {
-        var pages: [ClosedRange<Int64>] = []
-        var done = first
-        while done < last {
-            let end = min(last, (done / blocksInPage + 1) * blocksInPage)
-            pages.append((done + 1)...end)
-            done = end
-        }
-        return pages
-    }
-
     /// Throws at the first page that fails.
     func entries(after first: Int64, through last: Int64) async throws -> [Entry] {
-        let pages = try await scope.slices.map("blocks", Self.pages(after: first, through: last)) {
+        let pages = try await scope.slices.map("blocks", TronQueries.pages(after: first, through: last)) {
             try await entries(in: $0)
         }
         return Array(pages.joined())
@@ -136,42 +121,8 @@ struct TronBlocks: Sendable {
         )
     }
 
-    // MARK: Pruning
-
     /// Whether the node has the blocks, receipts and events from this block on.
-    ///
-    /// A lite node's snapshot has 65,536 blocks without receipts, and before 4.8.3 it leaves out their events silently.
     func hasHistory(from number: Int64) async throws -> Bool {
-        guard let block = try await node.block(number, withTransactions: true), await hasEvents(ofBlock: number) else {
-            return false
-        }
-        var transaction = try block["transactions"]?.list().first
-        for page in Self.pages(after: number, through: min(scope.finalized.number, number + Self.mostProbes)) {
-            guard transaction == nil else { break }
-            transaction = try await node.blocks(page).compactMap { try $0["transactions"]?.list().first }.first
-        }
-        guard let id = try transaction?.object().required("txID").string() else { return true }
-        do {
-            return try await node.receipt(of: id) != nil
-        } catch let failure as ChainReader.Failure where !failure.isRateLimit {
-            throw ChainReader.Failure(
-                "\(failure.sentence) If it's a lite node, set node.openHistoryQueryWhenLiteFN = true.")
-        }
-    }
-
-    /// Any other failure is left to the scan of the events.
-    private func hasEvents(ofBlock number: Int64) async -> Bool {
-        guard !scope.tokens.isEmpty else { return true }
-        let nothing = JSONValue.array([.data(Amount.zero.word)])
-        let filter: JSONValue = ["fromBlock": .quantity(number), "toBlock": .quantity(number), "topics": nothing]
-        for _ in 0..<TronQueries.tries {
-            do {
-                _ = try await node.logs(filter, through: 0)
-                return true
-            } catch {
-                guard (error as? ChainReader.Failure)?.code == TronQueries.prunedCode else { return true }
-            }
-        }
-        return false
+        try await node.hasHistory(from: number, through: scope.finalized.number, withEvents: !scope.tokens.isEmpty)
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -81,7 +82,7 @@ struct TronTransactions: Sendable {
         let (opening, last) = (history.opening, history.closing.block)
         // An account that a lagging node has told doesn't show these last blocks, so they are always read.
         let recent = max(first, last.number - TronReading.spread)
-        var plan = Search(pages: TronBlocks.pages(after: recent, through: last.number))
+        var plan = Search(pages: TronQueries.pages(after: recent, through: last.number))
         var coins = usedCoins(in: history, accounts: accounts)
         if let unlogged = scope.savedRuns.coinBlocks(after: first, through: last.number), !coins.isEmpty {
             plan.pages += unlogged.filter { $0 <= recent }.map { $0...$0 }
@@ -105,7 +106,7 @@ struct TronTransactions: Sendable {
             for coin in coins { history.gaps.lost[coin] = last }
             history.gaps.skipped.formUnion(coins)
         }
-        plan.pages += TronBlocks.pages(after: start, through: end)
+        plan.pages += TronQueries.pages(after: start, through: end)
         return plan
     }
 

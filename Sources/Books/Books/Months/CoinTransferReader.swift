@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -43,7 +44,8 @@ extension EVMHistory: CoinTransferReader {
 
 extension EVMHistory {
     fileprivate func blockFields(_ number: Int64, withTransactions: Bool) async throws -> JSONBody {
-        guard let block = try await call("eth_getBlockByNumber", [.quantity(number), .bool(withTransactions)]) else {
+        guard let block = try await queries.call("eth_getBlockByNumber", [.quantity(number), .bool(withTransactions)])
+        else {
             throw ChainReader.Failure.lacks("block \(number)")
         }
         return try block.object()
@@ -60,7 +62,7 @@ extension EVMHistory {
             return Execution(id: id, block: 0, flows: coins)
         }
         let mined = try await logged.concurrentMap { each -> Execution? in
-            guard let receipt = try await call("eth_getTransactionReceipt", [.string(each.id)])?.object() else {
+            guard let receipt = try await queries.call("eth_getTransactionReceipt", [.string(each.id)])?.object() else {
                 return nil
             }
             let (number, status) = try (receipt.required("blockNumber").whole(), receipt.required("status").whole())
@@ -74,7 +76,7 @@ extension EVMHistory {
     /// Whether the node still tells balances after an old block, as an archive node does.
     func hasState(ofBlock number: Int64, in scope: ChainScope) async -> Bool {
         guard let address = scope.addresses.min() else { return false }
-        let balance = try? await call("eth_getBalance", [.string(address), .quantity(number)])
+        let balance = try? await queries.call("eth_getBalance", [.string(address), .quantity(number)])
         return balance != nil
     }
 }

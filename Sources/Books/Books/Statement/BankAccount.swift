@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Intent
 import Networks
 

@@ -3,6 +3,7 @@
 
 import AuditReports
 import ChainNaming
+import ChainTransfers
 import Contract
 import Intent
 import Networks

@@ -111,8 +111,6 @@ package struct TokenTransfer: Equatable, Sendable {
     static let selector: [UInt8] = [0xA9, 0x05, 0x9C, 0xBB]
     /// Of `balanceOf`.
     package static let balanceSelector: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
-    /// Of the `Transfer` event.
-    package static let eventTopic = Hex.decode("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef")
 
     package let token: EthereumAddress
     let recipient: EthereumAddress

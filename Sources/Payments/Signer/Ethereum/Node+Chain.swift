@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Chains
 import Contract
 import Intent
@@ -192,17 +193,14 @@ extension Node: EVMNode {
     }
 
     private static func transferEvent(_ log: JSONNode) throws -> NodeReceipt.TransferEvent? {
-        let fields = try log.members(["address", "topics", "data"])
-        let topics = try fields.required("topics").elements(atMost: 4).map { try $0.hex(count: 32) }
-        guard topics.first == TokenTransfer.eventTopic else { return nil }
-        // Some early tokens index fewer arguments, and have them in the data instead.
-        let words = Array(topics.dropFirst().joined()) + (try fields.required("data").hex())
-        guard words.count == 96 else { return nil }
+        // Only Tron leaves out empty fields.
+        let fields = try log.members(["topics", "data"])
+        _ = try (fields.required("topics"), fields.required("data"))
+        guard let event = try TransferEvent(log: log) else { return nil }
         return try NodeReceipt.TransferEvent(
-            sender: EthereumAddress(Array(words[12..<32])),
+            sender: EthereumAddress(event.sender),
             transfer: TokenTransfer(
-                token: EthereumAddress(fields.required("address").hex(count: 20)),
-                recipient: EthereumAddress(Array(words[44..<64])), amount: Amount(bytes: Array(words[64...]))))
+                token: EthereumAddress(event.token), recipient: EthereumAddress(event.recipient), amount: event.amount))
     }
 }
 

@@ -64,11 +64,6 @@ extension NodeProbe {
     }
 
     private func readEVMBlocks(upTo head: Int64) async {
-        await read("eth_getLogs", isForPayments: false) {
-            try await node.call("eth_getLogs", WrittenJSON(.array([logFilter(inBlock: head)])))?.elements(
-                atMost: Self.mostInBlock
-            ).count
-        }
         guard let id = await read("eth_getBlockByNumber", { try await evmTransactions(upTo: head) })?.last else {
             skip("eth_getTransactionReceipt")
             return skip("eth_getTransactionByHash")

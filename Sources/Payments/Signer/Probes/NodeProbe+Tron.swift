@@ -84,25 +84,9 @@ extension NodeProbe {
         await read("wallet/getaccount") { try await node.account(holder) != nil }
         await read("wallet/getaccountresource") { try await node.resources(of: holder) }
         await read("wallet/getchainparameters") { try await node.prices() }
-        await read("eth_getLogs at /jsonrpc", isForPayments: false) { try await tronLogCount(inBlock: number) }
         // java-tron says that it can't simulate calls only if the contract exists.
         guard let token else { return skip("wallet/triggerconstantcontract") }
         let data = TokenTransfer.balanceSelector + Amount(bytes: holder).word
         await read("wallet/triggerconstantcontract") { try await node.call(token, data: data, from: holder) }
-    }
-
-    /// java-tron silently ends a range of logs at its newest block, so an empty list shows nothing by itself.
-    private func tronLogCount(inBlock number: Int64) async throws -> Int {
-        let newest = try await tronJSONRPC("eth_blockNumber", []).amount(bits: 61)
-        guard newest >= Amount(UInt64(number)) else {
-            throw ChainReader.Failure("It doesn't have the block that walletsolidity/ reports, so it omits events.")
-        }
-        return try await tronJSONRPC("eth_getLogs", [logFilter(inBlock: number)]).elements(atMost: 1000).count
-    }
-
-    private func tronJSONRPC(_ method: String, _ parameters: [JSONValue]) async throws -> JSONNode {
-        let request: JSONValue = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": .array(parameters)]
-        let body = try await node.post(request, to: "jsonrpc")
-        return try required(JSONNode(parsing: body).members(["result"])["result"])
     }
 }

@@ -2,11 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Chains
 import Contract
 import Networks
 import NodeAccess
-import PaymentEngine
 import SignerAPI
 import TextFormats
 import Timing
@@ -37,15 +37,19 @@ final class NodeProbe {
     }
 
     fileprivate func report(expecting expected: ChainName?) async -> NodeReport {
-        switch await reading({ try await Nodes([node], on: expected).chain() }) {
+        let nodes = Nodes([node], on: expected)
+        switch await reading({ try await nodes.chain() }) {
         case .failure(let failure): return NodeReport(origin: node.origin, chain: expected, facts: .failure(failure))
         case .success(let chain):
-            let facts =
+            var facts =
                 switch chain.network.family {
                 case .solana: await solanaFacts(on: chain)
                 case .tron: await tronFacts(on: chain)
                 default: await evmFacts(on: chain)
                 }
+            facts.flawForDeposits = await NodeSource(
+                nodes, on: chain, depth: nil, clock: node.clock, patience: patience
+            ).flaw(tokens: [])
             return NodeReport(origin: node.origin, chain: chain, facts: .success(facts))
         }
     }
@@ -95,15 +99,6 @@ final class NodeProbe {
 
     func age(of time: Moment?) throws(ChainReader.Failure) -> Duration {
         .milliseconds(node.clock.now.milliseconds - (try required(time).milliseconds))
-    }
-
-    /// Asks for the transfers of a token that doesn't exist, so that the response is short.
-    func logFilter(inBlock number: Int64) -> JSONValue {
-        let block = JSONValue.string("0x" + String(number, radix: 16))
-        return [
-            "fromBlock": block, "toBlock": block, "address": [.string("0x" + Hex.encode(Self.address(bytes: 20)))],
-            "topics": [.string("0x" + Hex.encode(TokenTransfer.eventTopic ?? []))],
-        ]
     }
 
     /// An address that belongs to no one, so the node learns nothing about the user's wallets.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ChainNaming
+package import ChainTransfers
 package import NodeAccess
 
 /// What one node has shown to `renclave doctor`. It has facts, and no verdicts.
@@ -52,6 +53,8 @@ package struct NodeReport: Sendable {
         package let finality: Reading<Finality>
         package let history: Reading<History>
         package let reads: [Read]
+        /// nil if it serves the reads of a signer that watches deposits.
+        package var flawForDeposits: SourceFlaw?
     }
 
     /// Its scheme, host and port, which hold no key.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainTransfers
 import Contract
 import Intent
 import NodeAccess
@@ -175,11 +176,9 @@ extension Node: TronCalls {
         guard try fields.required("id").hex() == id else {
             throw node.refusal(.outOfRange, "belongs to a different transaction")
         }
-        // A transfer of TRX has neither result.
-        let results = try [fields["result"], fields["receipt"]?.members(["result"])["result"]].map { try $0?.string() }
         return try TronReceipt(
             block: fields.count("blockNumber"),
-            succeeded: results.allSatisfy { [nil, "SUCCESS", "SUCESS"].contains($0) },
+            succeeded: TronQueries.hasSucceeded(fields),
             transfers: (fields["log"]?.elements(atMost: mostInBlock) ?? []).compactMap(transferEvent),
             details: ReceiptDetails(
                 fee: fields["fee"]?.amount(bits: 64) ?? .zero,
@@ -187,12 +186,9 @@ extension Node: TronCalls {
     }
 
     private static func transferEvent(_ log: JSONNode) throws -> TronReceipt.TransferEvent? {
-        let fields = try log.members(["address", "topics", "data"])
-        let topics = try fields["topics"]?.elements(atMost: 4).map { try $0.hex(count: 32) } ?? []
-        guard topics.count == 3, topics[0] == TokenTransfer.eventTopic else { return nil }
-        return try TronReceipt.TransferEvent(
-            token: fields.required("address").hex().suffix(20), sender: topics[1].suffix(20),
-            recipient: topics[2].suffix(20), amount: Amount(bytes: fields["data"]?.hex() ?? []))
+        guard let event = try TransferEvent(log: log), event.isStandard else { return nil }
+        return TronReceipt.TransferEvent(
+            token: event.token, sender: event.sender, recipient: event.recipient, amount: event.amount)
     }
 
     /// No code proves anything. Even `DUP_TRANSACTION_ERROR` can come from a cache, but it is no cause for concern.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import ChainTransfers
 import Networks
 import NodeAccess
 import Operations
@@ -20,6 +21,7 @@ extension NodeReport {
             ("network", network), ("freshness", facts.age.finding(facts.judge(age:))),
             ("finality", facts.finality.finding(facts.judge(finality:))),
             ("history", facts.history.finding(facts.judge(history:))), ("reads", facts.judgeReads()),
+            ("deposits", facts.judgeDeposits()),
         ]
     }
 }
@@ -28,9 +30,6 @@ extension NodeReport.Facts {
     /// Ten of Ethereum's blocks.
     private static let oldestEVMBlock = Duration.seconds(120)
     private static let syncCure = "Wait for the node to sync, or use another node."
-    private static let tronJSONRPCCure =
-        "Set node.jsonrpc.httpFullNodeEnable = true in java-tron's configuration, and route /jsonrpc to its port 8545. "
-        + "See docs/operating/nodes.md."
 
     private var isSolana: Bool { if case .solana = chain.network.family { true } else { false } }
 
@@ -87,6 +86,12 @@ extension NodeReport.Facts {
         }
     }
 
+    /// A signer that only pays needs none of this.
+    fileprivate func judgeDeposits() -> Finding {
+        guard let flaw = flawForDeposits else { return .ok("It serves the reads for watching deposits.") }
+        return .warning("\(flaw.sentence) Payments work without that, but reconciliation may not.", cure: flaw.cure)
+    }
+
     /// Reports the most serious kind of problem, with every method that has it.
     fileprivate func judgeReads() -> Finding {
         var (essential, others) = ([String](), [String]())
@@ -105,9 +110,7 @@ extension NodeReport.Facts {
         guard essential.isEmpty else { return .failure((essential + others).joined(separator: " "), cure: cure) }
         if let limit { return .failure(limit.sentence, cure: rateCure) }
         guard others.isEmpty else {
-            let text = "\(others.joined(separator: " ")) Only renclave audit reconcile requires this."
-            guard case .tron = chain.network.family else { return .warning(text, cure: cure) }
-            return .warning(text, cure: Self.tronJSONRPCCure)
+            return .warning("\(others.joined(separator: " ")) Payments don't require this.", cure: cure)
         }
         guard !reads.isEmpty else { return .unchecked("No method was tried.", cure: "Fix the other checks first.") }
         let skipped = reads.filter { $0.outcome == nil }.map(\.method)

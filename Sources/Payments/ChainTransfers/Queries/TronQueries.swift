@@ -1,43 +1,54 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import Intent
+package import Contract
+package import Intent
 import NodeAccess
-import TextFormats
+package import TextFormats
 
-/// The calls of java-tron that the books need. Behind a load balancer, each call can reach a node that lags.
+/// The calls of java-tron that show what a chain has done. Behind a load balancer, each call can reach a node that lags.
 ///
 /// java-tron reports most errors with the status 200, and leaves out each field that has its default.
-struct TronQueries: Sendable {
+package struct TronQueries: Sendable {
     /// Posts a request to a path.
-    typealias Post = @Sendable (JSONValue, String) async throws -> JSONNode
+    package typealias Post = @Sendable (JSONValue, String) async throws -> JSONNode
 
     /// What a node says about an address.
-    struct Account: Sendable {
-        let balance: Amount
+    package struct Account: Sendable {
+        package let balance: Amount
         /// The time of the block before its first; nil if it has never received TRX.
-        let createdAt: Int64?
+        package let createdAt: Int64?
         /// The time of the block before that of its last own transaction, of any kind; nil if it has made none.
-        let lastUse: Int64?
+        package let lastUse: Int64?
 
-        func exists(after block: BlockMark) -> Bool { createdAt.map { $0 < block.time } ?? false }
+        /// Whether it had received TRX by the end of the block.
+        package func exists(after block: BlockMark) -> Bool { createdAt.map { $0 < block.time } ?? false }
     }
 
     /// A node that lags answers like one that has pruned a block, so only this many empty responses prove absence.
-    static let tries = 8
-    /// The code of `eth_getLogs` for blocks without receipts, since java-tron 4.8.3.
-    static let prunedCode = 4444
+    package static let tries = 8
+    /// A block has about half a megabyte of JSON, and eight responses at a time must fit into the client's 64 MiB.
+    private static let blocksInPage: Int64 = 10
+    /// How many blocks may be empty before the first receipt.
+    private static let mostProbes: Int64 = 256
 
     let post: Post
     /// Where blocks and receipts come from.
-    var service = "walletsolidity"
+    private var service = "walletsolidity"
+
+    package init(post: @escaping Post) { self.post = post }
+
+    /// With the blocks that aren't solid yet.
+    var fullNode: TronQueries {
+        var full = self
+        full.service = "wallet"
+        return full
+    }
 
     /// The full node is about 19 blocks ahead, so it has each solid block even when it lags.
-    func preferringFullNode(having solid: BlockMark) async -> TronQueries {
-        let full = TronQueries(post: post, service: "wallet")
-        guard let head = try? await full.newestBlock(), head.number >= solid.number else { return self }
-        return full
+    package func preferringFullNode(having solid: BlockMark) async -> TronQueries {
+        guard let head = try? await fullNode.newestBlock(), head.number >= solid.number else { return self }
+        return fullNode
     }
 
     private func call(_ path: String, _ request: JSONValue) async throws -> JSONBody {
@@ -65,40 +76,60 @@ struct TronQueries: Sendable {
 
     // MARK: Blocks and receipts
 
-    static func header(of block: JSONBody) throws -> JSONBody {
+    private static func header(of block: JSONBody) throws -> JSONBody {
         try block.required("block_header").object().required("raw_data").object()
     }
 
-    static func mark(of block: JSONBody) throws -> BlockMark {
+    /// The number and time of a block's JSON.
+    package static func mark(of block: JSONBody) throws -> BlockMark {
         let fields = try header(of: block)
         return try BlockMark(number: fields["number"]?.whole() ?? 0, time: fields["timestamp"]?.whole() ?? 0)
     }
 
-    func newestBlock() async throws -> BlockMark { try await newestBlock(at: service) }
+    /// The newest that its service has.
+    package func newestBlock() async throws -> BlockMark { try await Self.mark(of: head(at: service)) }
 
-    func solidBlock() async throws -> BlockMark { try await newestBlock(at: "walletsolidity") }
+    /// The newest final one.
+    package func solidBlock() async throws -> BlockMark { try await Self.mark(of: head()) }
 
-    private func newestBlock(at service: String) async throws -> BlockMark {
+    func head(at service: String = "walletsolidity") async throws -> JSONBody {
         let block = try await call("\(service)/getblock", ["detail": false])
         guard !block.names.isEmpty else { throw ChainReader.Failure.lacks("its newest block") }
-        return try Self.mark(of: block)
+        return block
     }
 
-    @Sendable func blockMark(_ number: Int64) async throws -> BlockMark {
+    /// Throws a failure with `lacksState` if the node doesn't have the block.
+    @Sendable package func blockMark(_ number: Int64) async throws -> BlockMark {
+        try await Self.mark(of: block(number: number))
+    }
+
+    func block(number: Int64) async throws -> JSONBody {
         guard let block = try await block(number, withTransactions: false) else {
             throw ChainReader.Failure.lacksHistory("block \(number)")
         }
-        return try Self.mark(of: block)
+        return block
     }
 
     /// nil if the node doesn't have it.
-    func block(_ number: Int64, withTransactions: Bool) async throws -> JSONBody? {
+    package func block(_ number: Int64, withTransactions: Bool) async throws -> JSONBody? {
         let request: JSONValue = ["id_or_num": .string("\(number)"), "detail": .bool(withTransactions)]
         return try await find("getblock", request, tries: Self.tries)
     }
 
+    /// Divides blocks into pages. Their ends are multiples of their size, so that a resumed run finds the saved ones.
+    package static func pages(after first: Int64, through last: Int64) -> [ClosedRange<Int64>] {
+        var pages: [ClosedRange<Int64>] = []
+        var done = first
+        while done < last {
+            let end = min(last, (done / blocksInPage + 1) * blocksInPage)
+            pages.append((done + 1)...end)
+            done = end
+        }
+        return pages
+    }
+
     /// With their transactions, in one call if the node can do that.
-    func blocks(_ numbers: ClosedRange<Int64>) async throws -> [JSONBody] {
+    package func blocks(_ numbers: ClosedRange<Int64>) async throws -> [JSONBody] {
         let request: JSONValue = ["startNum": .number(numbers.lowerBound), "endNum": .number(numbers.upperBound + 1)]
         var listed: [Int64: JSONBody] = [:]
         // The node leaves out the blocks that it lacks, and large ones may not fit into one response.
@@ -126,11 +157,12 @@ struct TronQueries: Sendable {
     }
 
     /// nil if the transaction isn't mined, or the node has no receipts for its block.
-    func receipt(of id: String, tries: Int = TronQueries.tries) async throws -> JSONBody? {
+    package func receipt(of id: String, tries: Int = TronQueries.tries) async throws -> JSONBody? {
         try await find("gettransactioninfobyid", ["value": .string(id)], tries: tries)
     }
 
-    static func hasSucceeded(_ receipt: JSONBody) throws -> Bool {
+    /// Whether the transaction of a receipt has taken effect.
+    package static func hasSucceeded(_ receipt: JSONBody) throws -> Bool {
         // A transfer of TRX has neither result.
         let results = try [receipt["result"], receipt["receipt"]?.object()["result"]].map { try $0?.string() }
         return results.allSatisfy { [nil, "SUCCESS", "SUCESS"].contains($0) }
@@ -141,15 +173,17 @@ struct TronQueries: Sendable {
     /// java-tron ends a range at its own newest block without saying so.
     ///
     /// - Parameter solid: the node must have the range up to this block.
-    func logs(_ filter: JSONValue, through solid: Int64) async throws -> JSONNode? {
+    package func logs(_ filter: JSONValue, through solid: Int64) async throws -> JSONNode? {
         let asked = filter.text("toBlock").flatMap { Int64($0.dropFirst(2), radix: 16) } ?? solid
         let needed = min(asked, solid)
         for _ in 0..<Self.tries {
             let (head, logs) = try await headAndLogs(filter)
             if head >= needed { return logs }
         }
-        throw ChainReader.Failure(
+        var failure = ChainReader.Failure(
             "The node at /jsonrpc hasn't reached block \(needed). Wait for it to sync, or use another node.")
+        failure.isLag = true
+        throw failure
     }
 
     /// One node answers a whole batch. Where a provider refuses batches, two calls are the next best.
@@ -177,7 +211,8 @@ struct TronQueries: Sendable {
 
     private static func address(_ bytes: [UInt8]) -> JSONValue { .hex([0x41] + bytes) }
 
-    func account(_ bytes: [UInt8]) async throws -> Account {
+    /// As of the node's solid block.
+    package func account(_ bytes: [UInt8]) async throws -> Account {
         let fields = try await call("walletsolidity/getaccount", ["address": Self.address(bytes)])
         guard fields["address"] != nil else { return Account(balance: .zero, createdAt: nil, lastUse: nil) }
         return try Account(
@@ -186,11 +221,11 @@ struct TronQueries: Sendable {
     }
 
     /// nil if the contract tells none.
-    func balance(of holder: [UInt8], in token: [UInt8]) async throws -> Amount? {
-        let path = "walletsolidity/triggerconstantcontract"
+    package func balance(of holder: [UInt8], in token: [UInt8], isSolid: Bool = true) async throws -> Amount? {
+        let path = "\(isSolid ? "walletsolidity" : "wallet")/triggerconstantcontract"
         let request: JSONValue = [
             "owner_address": Self.address(holder), "contract_address": Self.address(token),
-            "data": .hex(TransferEvents.balanceCall(of: holder)),
+            "data": .hex(TransferEvent.balanceCall(of: holder)),
         ]
         let response = try await call(path, request)
         if let output = try response["constant_result"]?.list().first?.hex() {
@@ -200,5 +235,42 @@ struct TronQueries: Sendable {
         let message = try response["result"]?.object()["message"]?.hex() ?? []
         guard message.starts(with: "Smart contract is not exist".utf8) else { throw Self.refusal(of: path) }
         return nil
+    }
+
+    // MARK: Pruning
+
+    /// Whether the node has the blocks, receipts and events from this block on.
+    ///
+    /// A lite node's snapshot has 65,536 blocks without receipts, and before 4.8.3 it leaves out their events silently.
+    package func hasHistory(from number: Int64, through last: Int64, withEvents: Bool = true) async throws -> Bool {
+        guard let block = try await block(number, withTransactions: true) else { return false }
+        if withEvents, await !hasEvents(ofBlock: number) { return false }
+        var transaction = try block["transactions"]?.list().first
+        for page in Self.pages(after: number, through: min(last, number + Self.mostProbes)) {
+            guard transaction == nil else { break }
+            transaction = try await blocks(page).compactMap { try $0["transactions"]?.list().first }.first
+        }
+        guard let id = try transaction?.object().required("txID").string() else { return true }
+        do {
+            return try await receipt(of: id) != nil
+        } catch let failure as ChainReader.Failure where !failure.isRateLimit {
+            throw ChainReader.Failure(
+                "\(failure.sentence) If it's a lite node, set node.openHistoryQueryWhenLiteFN = true.")
+        }
+    }
+
+    /// Any other failure is left to the scan of the events.
+    private func hasEvents(ofBlock number: Int64) async -> Bool {
+        let nothing = JSONValue.array([.data(Amount.zero.word)])
+        let filter: JSONValue = ["fromBlock": .quantity(number), "toBlock": .quantity(number), "topics": nothing]
+        for _ in 0..<Self.tries {
+            do {
+                _ = try await logs(filter, through: 0)
+                return true
+            } catch {
+                guard (error as? ChainReader.Failure)?.code == EventQuery.prunedCode else { return true }
+            }
+        }
+        return false
     }
 }

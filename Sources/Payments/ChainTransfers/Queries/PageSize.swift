@@ -2,10 +2,10 @@
 // Copyright (c) the renclave authors
 
 /// Finds how much a node accepts in one call of `eth_getLogs`. Providers limit its blocks, results or addresses.
-struct PageSize {
+package struct PageSize: Sendable {
     /// The limit of geth and java-tron.
-    static let mostAddresses = 1000
-    private static let fewestAddresses = 200
+    package static let mostAddresses = 1000
+    static let fewestAddresses = 200
     private static let mostBlocks: Int64 = 160_000
     /// A limit on results depends on the blocks, so a refusal is forgotten after this many pages.
     private static let memory = 64
@@ -15,6 +15,24 @@ struct PageSize {
     private var accepted: Int64 = 0
     private var refused: Int64?
     private var pagesSinceRefusal = 0
+
+    /// For a node that hasn't been asked yet.
+    package init() {}
+
+    /// What it has learned about blocks, for the cursor of a walk.
+    var text: String { "\(blocks) \(accepted) \(refused ?? 0) \(pagesSinceRefusal)" }
+
+    /// Any other text than ``text`` starts anew.
+    init(_ text: String?) {
+        let numbers = (text ?? "").split(separator: " ").compactMap { Int64($0) }
+        guard numbers.count == 4, numbers[0] > 0, numbers.allSatisfy({ (0...Self.mostBlocks).contains($0) }) else {
+            return
+        }
+        blocks = numbers[0]
+        accepted = numbers[1]
+        refused = numbers[2] > 0 ? numbers[2] : nil
+        pagesSinceRefusal = Int(numbers[3])
+    }
 
     /// Records that the node has answered for this many blocks.
     mutating func accept(_ count: Int64) {
