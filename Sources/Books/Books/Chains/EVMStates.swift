@@ -52,7 +52,8 @@ struct EVMStates: Sendable {
         var ofNonces: [Holding: ChainReader.Failure] = [:]
         var ofBalances: [Holding: ChainReader.Failure] = [:]
         let addresses = scope.addresses.filter { known.nonces[$0] == nil }.sorted()
-        let nonces = try await scope.attempts("\(end) nonces", addresses) { address in
+        let nonces = try await scope.attempts("\(end) nonces", addresses, width: SavedSlices.widthForAddresses) {
+            address in
             try await nonce(of: address, at: known.position(of: .coin(of: address)).number)
         }
         for (address, result) in zip(addresses, nonces) {
@@ -62,7 +63,8 @@ struct EVMStates: Sendable {
             }
         }
         let holdings = scope.holdings.filter { known.balances[$0] == nil }
-        let balances = try await scope.attempts("\(end) balances", holdings) { holding in
+        let balances = try await scope.attempts("\(end) balances", holdings, width: SavedSlices.widthForAddresses) {
+            holding in
             try await balance(of: holding, at: known.position(of: holding).number)
         }
         for (holding, result) in zip(holdings, balances) {
@@ -108,7 +110,8 @@ struct EVMStates: Sendable {
     /// - Parameter saved: the history before the node was asked for anything.
     func addCode(to history: inout ChainHistory, saved: ChainHistory) async throws {
         let addresses = scope.addresses.sorted()
-        let codes = try await scope.attempts("code", addresses) { [history] address -> [UInt8] in
+        let codes = try await scope.attempts("code", addresses, width: SavedSlices.widthForAddresses) {
+            [history] address -> [UInt8] in
             for block in blocksWithUnknownCode(of: address, in: history, saved: saved) {
                 let code = try await required("eth_getCode", address, at: block).hex()
                 if !code.isEmpty { return Array(code.prefix(Self.delegation.count)) }

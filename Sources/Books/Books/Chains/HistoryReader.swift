@@ -45,10 +45,11 @@ extension ChainScope {
 
     /// Reads each element, so that one's failure hides no other. Throws only if the node as a whole is failing.
     func attempts<Element: Sendable, Value: Sendable>(
-        _ step: String, _ elements: [Element], _ read: @escaping @Sendable (Element) async throws -> Value
+        _ step: String, _ elements: [Element], width: Int = SavedSlices.width,
+        _ read: @escaping @Sendable (Element) async throws -> Value
     ) async throws -> [Result<Value, ChainReader.Failure>] {
         let failuresInRow = Atomic(0)
-        return try await slices.map(step, elements) { element -> Result<Value, ChainReader.Failure> in
+        return try await slices.map(step, elements, width: width) { element -> Result<Value, ChainReader.Failure> in
             do {
                 let value = try await read(element)
                 failuresInRow.store(0, ordering: .relaxed)

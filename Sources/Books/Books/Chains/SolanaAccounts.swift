@@ -120,7 +120,7 @@ final class SolanaAccounts: Sendable {
             }
             listings.append(listing)
         }
-        let histories = try await scope.attempts("histories", listings) {
+        let histories = try await scope.attempts("histories", listings, width: SavedSlices.widthForAddresses) {
             try await self.calls.history(of: $0.line.key, backTo: $0.line.position, reaching: $0.reach)
         }
         for (place, result) in histories.enumerated() {

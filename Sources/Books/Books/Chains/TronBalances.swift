@@ -70,7 +70,8 @@ struct TronBalances {
     private static func answers(
         for holdings: [Holding], from node: TronQueries, in scope: ChainScope
     ) async throws -> [Result<Answer, ChainReader.Failure>] {
-        try await holdings.concurrentMap(width: SavedSlices.width) { holding -> Result<Answer, ChainReader.Failure> in
+        try await holdings.concurrentMap(width: SavedSlices.widthForAddresses) {
+            holding -> Result<Answer, ChainReader.Failure> in
             do {
                 let address = try scope.bytes(of: holding.address)
                 guard holding.asset != Flow.coin else {

@@ -22,6 +22,8 @@ final class SavedSlices: Sendable {
 
     /// How many calls run at a time. A response can have whole blocks, and all share a budget of memory.
     static let width = 8
+    /// The same for calls about one address, whose responses are small, and of which a run makes thousands.
+    static let widthForAddresses = 32
 
     private static let mostBytes = 1 << 30
     private static let lineFeed = UInt8(ascii: "\n")
@@ -115,12 +117,13 @@ final class SavedSlices: Sendable {
 
     /// Like `concurrentMap`, with progress.
     func map<Element: Sendable, Value: Sendable>(
-        _ step: String, _ elements: [Element], _ transform: @escaping @Sendable (Element) async throws -> Value
+        _ step: String, _ elements: [Element], width: Int = SavedSlices.width,
+        _ transform: @escaping @Sendable (Element) async throws -> Value
     ) async throws -> [Value] {
         progress(step, 0, of: elements.count)
         defer { endProgress() }
         return try await elements.concurrentMap(
-            width: Self.width, progress: { progress(step, $0, of: elements.count) }, transform)
+            width: width, progress: { progress(step, $0, of: elements.count) }, transform)
     }
 }
 
