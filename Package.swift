@@ -279,7 +279,8 @@ let payments: [Target] = [
     .module(
         "Payments/Signer",
         [
-            "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "ChainTransfers", "Chains", "Contract", "GatewayAPI",
+            "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "ChainTransfers", "Chains", "Contract",
+            "DepositBook", "GatewayAPI",
             "GatewayAccess", "HTTPClient", "Intent", "LocalServer", "LogGaps", "Networks", "NodeAccess", "NodeCache",
             "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum",
             "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations",

@@ -40,6 +40,7 @@ struct ServedChains: Sendable {
         let journal = await Journal(at: state, for: payers.joined().map(\.address), clock: clock, logger: logger)
         do { try journal.requireOwnDatabase() } catch { throw CommandFailure.failed(error.sentence, hint: error.hint) }
         let readings = LogReadings(clock: clock)
+        let sweepLog = SweepLog(journal: journal, readings: readings, client: client, options: options.sending)
         let rules = VerifiedRules(
             client: client, directory: Self.rulesDirectory(options.sending, journal), clock: clock)
         let doubts = RecipientDoubts(rules: rules, client: client, journal: journal, clock: clock)
@@ -49,8 +50,9 @@ struct ServedChains: Sendable {
                 each.nodes.map { Node($0, timeLimit: options.nodeTimeLimit, budget: budget) },
                 on: each.chain ?? options.chainID.map(ChainName.init))
             let context = ChainContext(
-                nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, rules: rules,
-                doubts: doubts, monitor: paymentMonitor, options: options.sending, caller: caller, clock: clock)
+                nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, sweepLog: sweepLog,
+                rules: rules, doubts: doubts, monitor: paymentMonitor, options: options.sending, caller: caller,
+                clock: clock)
             return switch nodes.network.family {
             case .solana: ChainPayments(SolanaService(context: context))
             case .tron: ChainPayments(TronService(context: context))

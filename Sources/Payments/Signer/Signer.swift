@@ -193,7 +193,7 @@ package struct Signer: Sendable {
         guard let calls = paymentCalls else { return timers }
         timers.append(TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) })
         timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers
-        timers += calls.payments.chains.map { DepositWatch(of: $0).timer }
+        timers += calls.payments.chains.map { OpenSweeps(of: $0).timer }
         timers.append(TimerName.sweeps.timer { calls.sweeps.forgetOldJobs(at: clock.instant) })
         if let webhook { timers.append(webhook.timer) }
         if let reporter { timers += reporter.timers() }

@@ -20,6 +20,8 @@ enum TimerName: String {
     case takeover
     /// For each chain: gives engines to the deposit addresses whose sweeps aren't final. Also forgets old jobs.
     case sweeps
+    /// For each watched chain: sweeps credited deposits, as often as the chain is read, and sooner after a top-up.
+    case automaticSweeps = "automatic-sweeps"
     /// For each chain: finds out whether addresses without coins for their fees have been funded.
     case shortPayers = "short-payers"
     /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
@@ -55,6 +57,7 @@ enum TimerName: String {
         case .oldPayments: (.seconds(1000), false)
         case .takeover: (.seconds(1), true)
         case .sweeps: (.seconds(1), true)
+        case .automaticSweeps: (.seconds(60), true)
         case .shortPayers: (.seconds(4), true)
         case .auditLog: (.milliseconds(250), true)
         case .logCopy: (.seconds(2), false)

@@ -159,8 +159,8 @@ package struct LoggedBooks: Sendable {
     private mutating func addWallets(of facts: AuditFacts, payer: String, on network: String) {
         add(wallet: payer, label: facts.walletName, on: network)
         // Only a top-up logs a deposit wallet's data. A sweep that needs none has it in its note.
-        if wallets[network]?[payer] == "", facts.paymentID?.hasPrefix("sweep:") == true, let note = facts.note,
-            note.contains(" ")
+        if wallets[network]?[payer] == "", facts.paymentID?.hasPrefix("sweep:") == true,
+            let note = facts.note.map(SweepNote.label(in:)), note.contains(" ")
         {
             add(wallet: payer, label: note, on: network)
         }

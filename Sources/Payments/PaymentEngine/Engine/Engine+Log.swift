@@ -15,7 +15,8 @@ extension Engine {
 
     /// nil if the gateway isn't told.
     func positions(for payment: Payment<Family>) -> [String]? {
-        !settings.isDepositAddress && payment.id != nil ? standing.positions : nil
+        let isFenced = !settings.isDepositAddress || settings.isWatched
+        return isFenced && payment.id != nil ? standing.positions : nil
     }
 
     /// Whether an unknown nonce stops payments with an ID. The ledger keeps it either way, so it still stops a signer

@@ -33,6 +33,8 @@ package struct EngineSettings: Sendable {
     /// Whether the address is exempt from the audit log. It then signs only sweeps into the quorum's own wallets,
     /// names no position, and takes its nonce from the chain.
     package var isDepositAddress = false
+    /// Whether such an address names its position all the same, because a repeated sweep could move uncredited money.
+    package var isWatched = false
     /// Whether each recipient is judged before its first signature.
     package var judgesRecipients = false
 

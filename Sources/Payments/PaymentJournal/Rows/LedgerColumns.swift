@@ -48,24 +48,27 @@ extension ExpiryLedger: StoredLedger, JSONColumn {
 
 /// The column `to_wallet`. It has the fields of the recipient's wallet, and for a deposit's sweep also `from`.
 struct PaymentWallets: ColumnValue {
-    let to: OwnWallet
+    /// nil for a sweep that was imported from the audit log.
+    let to: OwnWallet?
     let from: OwnWallet?
 
     init?(_ summary: PaymentSummary) {
-        guard let wallet = summary.toWallet else { return nil }
-        to = wallet
+        guard summary.toWallet != nil || summary.fromWallet != nil else { return nil }
+        to = summary.toWallet
         from = summary.fromWallet
     }
 
     init?(column: Column) {
         guard let bytes = column.bytes, let fields = try? JSONNode(parsing: bytes).object() else { return nil }
-        let rest = WrittenJSON.object(fields.written.filter { $0.name != "from" })
-        guard let wallet = try? OwnWallet(JSONNode(parsing: rest.bytes)) else { return nil }
-        to = wallet
+        let rest = fields.written.filter { $0.name != "from" }
+        to = try? OwnWallet(JSONNode(parsing: WrittenJSON.object(rest).bytes))
         from = fields["from"].flatMap { try? OwnWallet($0) }
+        guard to != nil || rest.isEmpty && from != nil else { return nil }
     }
 
-    var column: Column { .text(String(decoding: to.json.adding("from", from?.json).compact(), as: UTF8.self)) }
+    var column: Column {
+        .text(String(decoding: (to?.json ?? .object([])).adding("from", from?.json).compact(), as: UTF8.self))
+    }
 }
 
 extension ReceiptDetails: JSONColumn {

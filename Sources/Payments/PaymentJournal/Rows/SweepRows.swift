@@ -37,14 +37,15 @@ extension Records {
     }
 
     /// The open payments of sweeps from deposit addresses, in the order of their accounts' numbers. Those that wait
-    /// for another caller are left out.
+    /// for another caller are left out, and so are imported ones unless the chain can still change them.
     package func openSweeps(
         on chain: ChainName, caller: String, afterAccount number: Int64, limit: Int
     ) throws -> [PaymentReport] {
         let found: [JournalEntry<UnreadChain>] = try entries(
             """
-            INDEXED BY open_payments WHERE is_open AND account > ? AND (caller = ? OR state <> 'waiting')
-            AND to_wallet LIKE '%"from":%'
+            INDEXED BY open_payments WHERE is_open AND account > ? AND to_wallet LIKE '%"from":%'
+            AND CASE WHEN caller IS NOT NULL THEN caller = ? OR state <> 'waiting' ELSE EXISTS (
+                SELECT 1 FROM attempts WHERE attempts.payment = payments.number AND status IN ('open', 'mined')) END
             AND (SELECT chain_id FROM accounts WHERE accounts.number = payments.account) = ? ORDER BY account LIMIT ?
             """, number, caller, chain.id, Int64(limit))
         return try found.map { try report(on: $0, caller: caller) }.sorted { $0.account.number < $1.account.number }

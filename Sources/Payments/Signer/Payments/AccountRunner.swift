@@ -3,6 +3,7 @@
 
 import ChainNaming
 import Contract
+import GatewayAccess
 import Intent
 import LocalServer
 import NodeCache
@@ -196,6 +197,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         guard state.engine == nil else { return }
         let (address, ledger, deposit) = (payer.address.bytes, service.newLedger, payer.depositWallet)
         let term = try context.journal.claim(payer.address, on: chain)
+        let isWatched = payer.isDeposit ? try await context.sweepLog.watches(payer.wallet.origin, isOwn: false) : false
         let (row, book) = try await context.journal.write(in: term) { records in
             let row = try records.account(address, on: chain.id, startingWith: ledger)
             if let deposit {
@@ -211,6 +213,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         var settings = context.options.engineSettings(
             caller: context.caller, transactionsExpire: Family.transactionsExpire)
         settings.isDepositAddress = payer.isDeposit
+        settings.isWatched = isWatched
         if payer.role == .formerDeposit { settings.continuesAllPayments = false }
         settings.judgesRecipients = true
         state.engine = Engine(

@@ -63,6 +63,8 @@ protocol PayingChain: Sendable {
     ///
     /// - Returns: whether every outcome is as the node shows it.
     func lookUpMore(for payer: Payer) async throws -> Bool
+    /// As the journal has it.
+    func record(of holding: TokenHolding) async throws -> HoldingRecord
 
     /// A deposit address has an engine from now until its ``release(_:)``. The signer's own addresses always have one.
     func hold(_ payer: Payer) async throws
@@ -276,10 +278,12 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         let chain = try await context.nodes.name()
         let signatures = try imported.map { each in
             let terms = try each.transfer.map { try Service.recovered($0, on: chain) }
+            var summary = each.summary
+            summary.fromWallet = payer.depositWallet
             var signature = LoggedSignature<Family>(
                 id: each.id, note: each.note, time: each.time, slot: each.nonce, transaction: each.transaction,
                 isCancellation: each.isCancellation, effect: terms?.effect, transfer: terms?.transfer,
-                summary: each.summary)
+                summary: summary)
             signature.isOld = lastOld?.hasReached(each.time) == true
             signature.isOfSignCall = each.isOfSignCall
             return signature
@@ -305,6 +309,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         }
         return reply == .surveyed(isUpToDate: true)
     }
+
+    func record(of holding: TokenHolding) async throws -> HoldingRecord { try await service.record(of: holding) }
 
     // MARK: In the background
 

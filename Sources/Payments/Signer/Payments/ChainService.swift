@@ -23,6 +23,7 @@ struct ChainContext: Sendable {
     let client: WalletClient
     let journal: Journal
     let readings: LogReadings
+    let sweepLog: SweepLog
     let rules: VerifiedRules
     let doubts: RecipientDoubts
     let monitor: PaymentMonitor
@@ -209,6 +210,7 @@ extension ChainService {
     private func quote(
         _ request: Family.QuoteRequest, for order: Order<Family>, from payer: Payer, on chain: ChainName
     ) async throws -> Family.Quote {
+        try await requireCredit(for: order.transfer, withID: order.id, from: payer, on: chain)
         try await requireSoleAccess(to: payer, on: chain)
         try await checkAssumptions(of: order, from: payer, on: chain)
         let (token, units) = Self.money(of: order.transfer)
@@ -246,6 +248,7 @@ extension ChainService {
     private func sign(
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
+        try await requireCredit(toSign: order, by: payer, on: chain)
         let claim = order.claim(of: payer, on: chain)
         return try await context.inTurn(of: payer, under: claim) {
             let (bytes, rejections, position) = try await request(order) {

@@ -195,10 +195,27 @@ struct WalletProxy: Sendable {
         if signing.network == Accounts.network, signing.kind == .transaction {
             try await chain.require(EthereumTransaction(signing.content).chainID)
         }
+        if signing.kind != .message, try !fields.asksForDryRun {
+            try await requireUnwatched(completed.members + sharedWallet, isOwn: completed.place != nil)
+        }
         return SignatureCall(
             fields: fields, members: completed.members, sharedWallet: sharedWallet, place: completed.place,
             identified: try IdentifiedTransaction(
                 fields, replacing: expired, ofWallet: completed.members + sharedWallet))
+    }
+
+    /// A program with a sweeper of its own must not move deposits that the backend hasn't credited.
+    private func requireUnwatched(_ members: WrittenJSON.Members, isOwn: Bool) async throws {
+        func text(_ name: String) throws -> String? {
+            try members.first { $0.name == name }?.value?.node(named: name).string()
+        }
+        guard let sweepLog = signedIDs.payments?.chains.first?.context.sweepLog,
+            let type = try text(WalletCalls.source.seedType.name)
+        else { return }
+        let origin = try WalletSource(seedType: type, seedData: text(WalletCalls.source.seedData.name)).origin
+        guard try await sweepLog.watches(origin, isOwn: isOwn, isFresh: false) else { return }
+        let refusal = SignerError.watchedWallet
+        throw RequestError(.notPermitted, message: refusal.sentence, hint: refusal.hint)
     }
 
     // MARK: The answer

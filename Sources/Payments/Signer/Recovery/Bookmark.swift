@@ -36,6 +36,8 @@ struct Bookmark: Equatable, Sendable {
     var doubt = Doubt()
     /// The archived period that a person has vouched for, while an outage kept the position before it.
     var acceptedArchive: ArchivedPeriod?
+    /// Only the ``SweepLog``'s has these. See ``LogReading/watchedWords``.
+    var watchedWords: Set<String> = []
 
     var json: JSONValue {
         .fields([
@@ -45,6 +47,7 @@ struct Bookmark: Equatable, Sendable {
             // A released field of the API. Without it, a client would take the log before the position for complete.
             "gaps": gaps.isEmpty ? nil : .array(gaps.map { .string($0.sentence) }),
             "doubt": doubt == Doubt() ? nil : doubt.json, "accepted": acceptedArchive?.json,
+            "watched": watchedWords.isEmpty ? nil : .array(watchedWords.sorted().map(JSONValue.string)),
             "signatures": .array(unmatched.signatures.map(\.json)),
             "requests": .array(unmatched.requests.map(\.json)),
         ])
@@ -65,6 +68,9 @@ extension Bookmark {
         if let stored = json.member("doubt") {
             guard let doubt = Doubt(stored) else { return nil }
             self.doubt = doubt
+        }
+        if case .array(let words) = json.member("watched") {
+            for case .string(let word) in words { watchedWords.insert(word) }
         }
         acceptedArchive = json.member("accepted").flatMap { ArchivedPeriod($0) }
         if case .integer(let first) = json.member("first_ms"), case .integer(let last) = json.member("last_ms") {

@@ -27,10 +27,9 @@ struct LogFollower {
     private var schedule: ReadingSchedule?
 
     init(_ payments: Payments, client: WalletClient, options: SendingOptions, copier: LogCopier?) {
-        let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
         self.payments = payments
         self.copier = copier
-        self.log = log?.waitingAtRateLimit(on: payments.clock)
+        log = PaymentLog(for: payments.journal, client: client, options: options, clock: payments.clock)
     }
 
     private var readings: LogReadings { payments.readings }

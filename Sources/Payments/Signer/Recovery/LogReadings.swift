@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import GatewayAccess
 import Intent
 import Networks
 import PaymentEngine
@@ -129,9 +130,12 @@ extension LogReport {
 }
 
 extension ChainContext {
-    /// A deposit address reads no log.
+    /// A deposit address reads no log, unless it's watched.
     func report(_ demand: LogDemand, for payer: Payer, on chain: ChainName) async -> LogReport {
-        guard !payer.isDeposit else { return LogReport() }
+        if payer.isDeposit {
+            let isWatched = (try? await sweepLog.watches(payer.wallet.origin, isOwn: false)) ?? true
+            return isWatched ? await sweepLog.report(demand) : LogReport()
+        }
         return await readings.report(demand, for: AccountName(chain: chain, address: payer.address), in: journal.term)
     }
 }

@@ -3,6 +3,7 @@
 
 import AuditLog
 import AuditReader
+import ChainNaming
 import Contract
 import GatewayAPI
 import Intent
@@ -36,12 +37,17 @@ struct LoggedPayments: Sendable {
 
     let accounts: [Account]
     private let caller: String?
+    private let addsSweeps: Bool
+    /// See ``LogReading/watchedWords``.
+    private(set) var watchedWords: Set<String> = []
     /// The times of its oldest and its newest entry, in milliseconds since 1970.
     private(set) var period: ClosedRange<Int64>?
     private var extract = LogExtract()
     private var reader = SignatureReader()
 
-    init(accounts: [Account], caller: String? = nil) {
+    /// - Parameter addsSweeps: whether the tokens' sweeps of all other addresses count too.
+    init(accounts: [Account], caller: String? = nil, addsSweeps: Bool = false) {
+        self.addsSweeps = addsSweeps
         self.accounts = accounts
         self.caller = caller
     }
@@ -68,6 +74,7 @@ struct LoggedPayments: Sendable {
         let event = entry.event
         period = min(period?.lowerBound ?? .max, event.time)...max(period?.upperBound ?? .min, event.time)
         let logged = LoggedEntry(entry)
+        if let word = entry.watchedWord { watchedWords.insert(word) }
         // The rejections of earlier releases name no address.
         if event.kind == .rejection || event.kind == .wait && concerns(logged) { addRequest(event, logged) }
         if event.kind == .stop, concerns(logged) {
@@ -93,13 +100,14 @@ struct LoggedPayments: Sendable {
     private mutating func add(_ signature: SignedOperation) {
         let entry = signature.entry
         guard let payer = entry.payer, let hash = entry.transactionID else { return }
-        guard let account = accounts.first(where: { $0.matches(payer) }) else {
+        let sweep = addsSweeps ? Self.sweep(in: signature, from: payer) : nil
+        guard let account = sweep?.account ?? accounts.first(where: { $0.matches(payer) }) else {
             return addSignature(ofOtherAddress: entry)
         }
         let nonce = account.network == .ethereum ? entry.nonce : nil
         // Without a nonce, a transaction matters only for its id.
         guard account.network == .ethereum ? nonce != nil : entry.paymentID != nil else { return }
-        let payment = Self.plainPayment(in: signature.actions, on: account.network)
+        let payment = sweep?.payment ?? Self.plainPayment(in: signature.actions, on: account.network)
         let cancels = signature.purpose == .cancellation
         let shown = payment ?? entry.movements.first { $0.action != .fee }
         let plain = cancels ? nil : payment
@@ -120,6 +128,18 @@ struct LoggedPayments: Sendable {
                 logged.units = plain?.amount
                 logged.token = plain?.asset.flatMap { $0 == Movement.coin ? nil : $0 }
             })
+    }
+
+    /// nil unless it moves a token for a sweep, or cancels a sweep. On Solana, a sweep can also open an account.
+    private static func sweep(
+        in signature: SignedOperation, from payer: PayingAccount
+    ) -> (account: Account, payment: Movement?)? {
+        guard signature.entry.paymentID.flatMap({ SweepID($0) })?.topUp == 0, let address = payer.address,
+            let network = Network(named: payer.chain)
+        else { return nil }
+        let payment = signature.actions.last { $0.action == .pay && $0.asset != Movement.coin }
+        guard payment != nil || signature.purpose == .cancellation else { return nil }
+        return (Account(network: network, chainID: payer.chainID ?? network.name, address: address), payment)
     }
 
     private mutating func addRequest(_ event: AuditEvent, _ entry: LoggedEntry) {
@@ -144,6 +164,14 @@ struct LoggedPayments: Sendable {
         let call = actions[0]
         let isTransfer = call.tokenMethod == .transfer && call.units == nil
         return actions.count == 2 && isTransfer && call.recipient == last.asset ? last : nil
+    }
+}
+
+extension AuditEntry {
+    /// nil unless it's about a step of a watching signer's sweep. A checkpoint may keep only the top-up.
+    var watchedWord: String? {
+        guard let word = event.facts.note.flatMap(SweepNote.watchedWord(in:)) else { return nil }
+        return event.facts.paymentID.flatMap { SweepID($0) } == nil ? nil : word
     }
 }
 

@@ -8,6 +8,7 @@ import Contract
 package import GatewayAccess
 import Intent
 import LogGaps
+import PaymentJournal
 import Protocol
 import Quorum
 import Session
@@ -31,6 +32,12 @@ package struct PaymentLog: Sendable {
         self.archives = archives
     }
 
+    /// The one that a signer compares its journal with; nil if nothing is verified, or the journal takes no IDs.
+    init?(for journal: Journal, client: WalletClient, options: SendingOptions, clock: any SignerClock) {
+        guard journal.isDurable, client.trust != nil, let log = options.log?(client.gateway) else { return nil }
+        self = log.waitingAtRateLimit(on: clock)
+    }
+
     /// The same log, whose readings a rate limit only slows.
     func waitingAtRateLimit(on clock: any SignerClock) -> PaymentLog {
         var log = self
@@ -43,20 +50,22 @@ package struct PaymentLog: Sendable {
     /// - Parameters:
     ///   - position: from an earlier reading; nil for the whole log.
     ///   - caller: the signer's, whose entries count for every address.
+    ///   - addsSweeps: whether the tokens' sweeps of all other addresses count too.
     ///   - copier: gets the entries afterwards.
     func read(
-        after position: JSONValue?, of accounts: [AccountName], caller: String?, copier: LogCopier? = nil,
-        _ take: (LogExtract) async throws -> Void
+        after position: JSONValue?, of accounts: [AccountName], caller: String?, addingSweeps addsSweeps: Bool = false,
+        copier: LogCopier? = nil, _ take: (LogExtract) async throws -> Void
     ) async throws -> LogReading {
         var log = LoggedPayments(
             accounts: accounts.map {
                 LoggedPayments.Account(network: $0.chain.network, chainID: $0.chain.id, address: $0.address.description)
-            }, caller: caller)
+            }, caller: caller, addsSweeps: addsSweeps)
         var reading = LogReading()
         let head = try await latestEntry(noting: &reading)
         if files.isEmpty {
             let named = log
             var used: Set<AccountName> = []
+            var archivedWords: Set<String> = []
             // Without its place, the whole log is compared again.
             let start = position.flatMap { LogPosition($0) } ?? LogPosition()
             var shared = copier == nil ? nil : SharedReading(from: start)
@@ -67,7 +76,9 @@ package struct PaymentLog: Sendable {
                 try await take(log.take())
             } inspecting: { entry in
                 used.formUnion(named.accounts(namedIn: entry).map { accounts[$0] })
+                if let word = entry.watchedWord { archivedWords.insert(word) }
             }
+            reading.watchedWords = archivedWords
             reading.usedInArchive = isDamaged ? Set(accounts) : used
             shared?.end = reading
         } else {
@@ -75,6 +86,7 @@ package struct PaymentLog: Sendable {
             try await take(log.take())
         }
         reading.period = log.period
+        reading.watchedWords.formUnion(log.watchedWords)
         return reading
     }
 
@@ -167,6 +179,8 @@ struct LogReading: Sendable {
     var archived: ArchivedPeriod?
     /// Only these can have payments there.
     var usedInArchive: Set<AccountName> = []
+    /// The seed types that a watching signer has swept, as ``SweepNote`` has them.
+    var watchedWords: Set<String> = []
 
     /// Whether it has read all that the logs still have.
     var isWhole: Bool { outages.isEmpty && position != nil }

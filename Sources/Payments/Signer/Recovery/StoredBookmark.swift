@@ -46,9 +46,17 @@ extension Records {
         try save(bookmark, of: AccountName(row))
     }
 
+    func bookmark(numbered key: Int64) throws -> Bookmark? {
+        try database.run("SELECT body FROM log_positions WHERE number = ?", [key]).first.map { try $0["body"] }
+    }
+
     func save(_ bookmark: Bookmark, of account: AccountName) throws {
+        try save(bookmark, numbered: Bookmark.key(of: account))
+    }
+
+    func save(_ bookmark: Bookmark, numbered key: Int64) throws {
         let sql = "INSERT INTO log_positions VALUES (?, ?2) ON CONFLICT (number) DO UPDATE SET body = ?2"
-        try database.queue(sql, [Bookmark.key(of: account), bookmark])
+        try database.queue(sql, [key, bookmark])
     }
 }
 

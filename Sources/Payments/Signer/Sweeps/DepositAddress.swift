@@ -23,7 +23,7 @@ extension Payer {
         case formerDeposit
     }
 
-    /// Whether it reads no audit log, and has an engine only while someone holds it.
+    /// Whether it has no bookmark of its own, and an engine only while someone holds it.
     var isDeposit: Bool { role != .own }
 
     /// nil for one of the signer's own addresses.
@@ -34,11 +34,11 @@ extension Payer {
 }
 
 extension ChainContext {
-    /// Decides the one exemption: a deposit address skips the audit log and the gateway's fence.
+    /// Decides the one exemption: a deposit address skips the audit log and the gateway's fence, unless it's watched.
     ///
     /// Each is a new sender, which must not read the whole log. That is safe because its engine signs only sweeps, and
     /// a repeated sweep only moves money between the quorum's own wallets. A wallet that has a name in the rules, or is
-    /// one of the signer's own, is never exempt.
+    /// one of the signer's own, is never exempt. Watched addresses share the ``SweepLog``.
     func payer(ofDeposit wallet: WalletSource, at address: Address, under rules: SigningRules) throws -> Payer {
         let payer = payer(of: wallet, at: address, under: rules)
         guard payer.role != .formerDeposit else {
@@ -64,7 +64,7 @@ extension ChainContext {
             hint: "repeat the sweep first, or add --type TYPE --data DATA --node CHAIN=URL to renclave payments cancel")
     }
 
-    private func payer(of wallet: WalletSource, at address: Address, under rules: SigningRules) -> Payer {
+    func payer(of wallet: WalletSource, at address: Address, under rules: SigningRules) -> Payer {
         if let own = payers.first(where: { $0.address == address }) { return own }
         let network = nodes.network
         let role: Payer.Role = rules.namedWallets(among: [wallet]).isEmpty ? .deposit : .formerDeposit

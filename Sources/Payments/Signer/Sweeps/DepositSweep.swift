@@ -34,7 +34,6 @@ struct DepositSweep: Sendable {
         let transfer: any ResolvedTransfer
     }
 
-    private static let longestNote = 256
     private static let surveyLifetime = Duration.seconds(60)
     private static let balanceWaits = Duration.milliseconds(500)...Duration.seconds(60)
 
@@ -55,8 +54,10 @@ struct DepositSweep: Sendable {
     private(set) var result: SweepResult
     private(set) var phase = Phase.queued
     private(set) var claim = SweepClaim<PricedStep>()
-    /// The balance of the asset. Once the sweep is admitted, money that arrives is left for the next.
+    /// The balance of the asset, or its credited part. Once the sweep is admitted, new money is left for the next.
     private var deposit = Amount.zero
+    /// What stays on a watched address.
+    private var rest: (amount: Amount, cause: SweepCap.Cause)?
     /// The step that was priced, until it is taken.
     private var pricedStep: SweepPlan.Step?
 
@@ -116,7 +117,7 @@ struct DepositSweep: Sendable {
 
     mutating func leave(because obstacle: SweepObstacle) {
         fail(obstacle.sentence, hint: nil)
-        recordRemainder(reason: obstacle.reason.rawValue, obstacle.sentence)
+        result.leave(deposit, of: route.asset, reason: obstacle.reason.rawValue, obstacle.sentence)
     }
 
     /// A wallet with gas stays queued. It needs a smaller top-up or none, so its sweep may still fit the fee budget.
@@ -152,6 +153,7 @@ struct DepositSweep: Sendable {
     }
 
     mutating func end(after error: any Error) {
+        result.cause = (error as? SignerRefusal)?.reason ?? (error as? SignerError)?.reason
         switch error {
         case let delay as any NodeDelay where delay.nodePause != nil:
             // The pause outlasts the timeout, so the sweep stays pending.
@@ -177,8 +179,9 @@ struct DepositSweep: Sendable {
     }
 
     private mutating func readJournal() async throws {
+        let record = number == nil ? try await route.settledRecord(of: payer) : nil
         history = try await route.history(of: payer)
-        if number == nil { number = try await route.unfinishedSweep(in: history, of: payer) }
+        if number == nil { number = try await route.unfinishedSweep(in: history, record, of: payer) }
         if number != nil { result.move = try await route.find(id(ofTopUp: 0)) }
         if let to = result.move?.to, route.names.chain.address(written: to) != route.destination {
             throw CommandFailure.failed(
@@ -274,12 +277,15 @@ struct DepositSweep: Sendable {
 
     private mutating func readDeposit() async throws {
         let balance = try await route.chain.context.nodes.requireBalance(of: route.asset, heldBy: payer.address)
-        if phase == .admitted, plan.move == nil {
-            guard balance < deposit else { return }
+        let cap = try await route.cap(of: payer, for: result.move, balance: balance)
+        let isFixed = phase == .admitted && plan.move == nil
+        if isFixed, balance < deposit {
             throw CommandFailure.failed("The node now reports a smaller deposit. Run the command again.")
         }
-        deposit = balance
-        result.isUnused = deposit == .zero && history.isEmpty
+        plan.cap = cap?.amount
+        deposit = plan.move == nil ? min(isFixed ? deposit : balance, cap?.amount ?? balance) : balance
+        rest = cap.map { (balance.reduced(by: $0.amount), $0.cause) }
+        result.isUnused = balance == .zero && history.isEmpty
         guard number == nil, plan.isWorthSweeping(deposit) else { return }
         // After the balance, which can show that an earlier sweep has been mined.
         let block = try await route.chain.head()
@@ -330,20 +336,21 @@ struct DepositSweep: Sendable {
         plan.hasToppedUpForMove = plan.move != nil
         var requested = try history.unused(from: id(ofTopUp: 1))
         if !isNew, let topUpID { requested = topUpID }
-        try await route.pay(topUp: requested, of: amount, to: payer)
+        let note = isNew ? newNote : result.topUp?.note
+        try await route.pay(topUp: requested, of: amount, to: payer, note: note)
     }
 
     private mutating func move(_ amount: Amount) async throws {
         plan.hasRequestedMove = true
+        // A new note would repeat a rejected request.
+        let note = if let move = result.move { move.note } else { newNote }
         try await route.pay(move: id(ofTopUp: 0), of: amount, from: payer, note: note)
     }
 
-    /// A coin has no top-up that names its wallet in the audit log. A new note would repeat a rejected request.
-    private var note: String? {
-        if let move = result.move { return move.note }
-        let label = "\(route.seedType) \(result.data)"
-        let isPlain = !result.data.isEmpty && label.utf8.allSatisfy { (0x20...0x7E).contains($0) }
-        return plan.isCoin && isPlain && label.count <= Self.longestNote ? label : nil
+    /// A coin has no top-up that names its wallet in the audit log.
+    private var newNote: String? {
+        if plan.cap != nil { return SweepNote.credited(type: route.seedType, data: result.data) }
+        return plan.isCoin ? SweepNote.label(type: route.seedType, data: result.data) : nil
     }
 
     private mutating func end(with outcome: SweepPlan.Outcome) {
@@ -352,29 +359,12 @@ struct DepositSweep: Sendable {
             switch outcome {
             case .swept: plan.hasRequestedMove || hasWaited ? .swept : .sweptBefore
             case .nothingToSweep: .empty
-            case .moveNotPaid, .topUpNotPaid, .feeRose: .failed
+            case .moveNotPaid, .topUpNotPaid, .feeRose, .notCredited: .failed
             }
-        if outcome == .nothingToSweep, deposit > .zero {
-            if deposit < route.minimum {
-                let minimum = route.asset.text(route.minimum).withThousands
-                recordRemainder(
-                    reason: "below_minimum", "Deposits below \(minimum) are skipped. To sweep them, use --min 0.")
-            } else {
-                recordRemainder(reason: "below_fee", "The fee could be more than the deposit.")
-            }
-        }
-        if outcome == .feeRose { result.problem = "The fee is now higher than the top-up. Run the command again." }
-        if outcome == .moveNotPaid, plan.move?.stage == .lacksCoins {
-            result.problem =
-                "The deposit wallet doesn't have enough to cover the recorded amount and the fee. Run the "
-                + "command again when fees are lower.\(advice.wayToCancel)"
-        }
-    }
-
-    private mutating func recordRemainder(reason: String, _ explanation: String) {
-        result.left = "\(WholeUnits(deposit, decimals: route.asset.decimals)) \(route.asset.symbol)"
-        result.reason = reason
-        result.explanation = explanation
+        result.problem = advice.problem(after: outcome, ofMove: plan.move?.stage) ?? result.problem
+        guard result.state != .failed else { return }
+        let unswept = outcome == .nothingToSweep ? deposit : .zero
+        result.leave(unswept, besides: rest, of: route.asset, minimum: route.minimum)
     }
 
     private var advice: SweepAdvice {

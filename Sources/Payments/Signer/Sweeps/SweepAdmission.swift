@@ -59,6 +59,8 @@ struct SweepAdmission<Forecast: SweepForecast> {
     let forecast: Forecast
     /// The symbol of what is swept.
     let symbol: String
+    /// Whether the signer tries again by itself.
+    var isAutomatic = false
 
     /// - Parameter candidates: in the order of their ranks.
     func verdicts(on candidates: [Claim], after begun: [Claim]) -> [Verdict] {
@@ -120,6 +122,7 @@ struct SweepAdmission<Forecast: SweepForecast> {
         // Whole hours give the deposits of a run the same sentence.
         let hours = (wait + 3_599_999) / 3_600_000
         let time = hours == 1 ? "an hour" : "\(hours) hours"
-        return "\(shortage) It refills within about \(time). Run this again then, or have the members \(raise)"
+        let way = isAutomatic ? "Members can" : "Run this again then, or have the members"
+        return "\(shortage) It refills within about \(time). \(way) \(raise)"
     }
 }

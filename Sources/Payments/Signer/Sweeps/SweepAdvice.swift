@@ -4,6 +4,7 @@
 import ChainNaming
 import Contract
 import GatewayAccess
+import Intent
 import PaymentLists
 import QuotedText
 import Session
@@ -30,6 +31,18 @@ struct SweepAdvice {
             + "--node \(chain.word)=URL"
     }
 
+    /// nil if the sweep has none, or its payment explains it.
+    func problem(after outcome: SweepPlan.Outcome, ofMove stage: SweepPlan.Recorded.Stage?) -> String? {
+        switch outcome {
+        case .feeRose: "The fee is now higher than the top-up. Run the command again."
+        case .notCredited: "An earlier sweep of this wallet continues once the backend has credited its amount."
+        case .moveNotPaid where stage == .lacksCoins:
+            "The deposit wallet doesn't have enough to cover the recorded amount and the fee. Run the command again "
+                + "when fees are lower.\(wayToCancel)"
+        case .swept, .nothingToSweep, .moveNotPaid, .topUpNotPaid: nil
+        }
+    }
+
     /// The signer advises to change the note or to pay in parts, which a sweep can't do.
     ///
     /// - Parameter topUp: the ID of the top-up that was refused; nil if the move was.
@@ -43,5 +56,29 @@ struct SweepAdvice {
         return neverFits
             ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"
             : refusal.hint(at: now)
+    }
+}
+
+extension SweepResult {
+    mutating func leave(_ amount: Amount, of asset: Currency, reason: String, _ explanation: String) {
+        left = "\(WholeUnits(amount, decimals: asset.decimals)) \(asset.symbol)"
+        self.reason = reason
+        self.explanation = explanation
+    }
+
+    /// - Parameters:
+    ///   - small: what wasn't worth a sweep.
+    ///   - rest: what may not leave a watched address.
+    mutating func leave(
+        _ small: Amount, besides rest: (amount: Amount, cause: SweepCap.Cause)?, of asset: Currency, minimum: Amount
+    ) {
+        if let rest, rest.amount > .zero {
+            leave(small + rest.amount, of: asset, reason: rest.cause.rawValue, rest.cause.sentence)
+        } else if small > .zero, small < minimum {
+            let words = "Deposits below \(asset.text(minimum).withThousands) are skipped. To sweep them, use --min 0."
+            leave(small, of: asset, reason: "below_minimum", words)
+        } else if small > .zero {
+            leave(small, of: asset, reason: "below_fee", "The fee could be more than the deposit.")
+        }
     }
 }

@@ -104,6 +104,12 @@ final class SweepJobs: Sendable {
         }
     }
 
+    /// One batch that the signer sweeps by itself. It's no job, so it leaves clients their four.
+    func pass(on route: SweepRoute) async throws -> [SweepResult] {
+        var run = SweepRun(on: route, busy: busy) { _ in }
+        return try await run.runBatch(of: route.order.deposits, onlySurveying: false).map(\.result)
+    }
+
     /// Runs until its task is cancelled.
     func run() async {
         await withDiscardingTaskGroup { group in

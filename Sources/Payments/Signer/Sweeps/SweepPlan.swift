@@ -52,6 +52,8 @@ struct SweepPlan {
         case topUpNotPaid
         /// The top-up of this run no longer covers the fee.
         case feeRose
+        /// Its recorded move is more than the credited deposits.
+        case notCredited
     }
 
     /// A deposit with this many times its fee gets no more coins, whatever a node says.
@@ -60,6 +62,8 @@ struct SweepPlan {
     let isCoin: Bool
     /// A smaller deposit stays where it is.
     let minimum: Amount
+    /// The most that may leave a watched address.
+    var cap: Amount?
     var move: Recorded?
     /// The last one of this sweep.
     var topUp: Recorded?
@@ -104,6 +108,7 @@ struct SweepPlan {
     func step(deposit: Amount, coins: Amount, reserve: Amount, least: Amount) -> Step {
         if let step = stepWithoutBalances { return step }
         guard isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
+        if let move, let cap, move.amount > cap { return .stop(.notCredited) }
         let withMargin = reserve + Self.margin(on: reserve)
         if let move, move.stage == .lacksCoins {
             // The refusal can be from an earlier run, and no top-up replaces a missing part of the deposit.

@@ -11,7 +11,6 @@ import NodeCache
 import PaymentEngine
 import PaymentJournal
 import QuotedText
-import RuleAnalysis
 import Rules
 import Session
 import SignerAPI
@@ -43,7 +42,6 @@ struct SweepRoute: Sendable {
 
     /// Far longer than a transaction on Solana or Tron can be mined.
     private static let lifetimeOfTopUp = Duration.seconds(3600)
-    private static let mostSurveys = 8
 
     let order: SweepOrder
     let seedType: String
@@ -54,6 +52,8 @@ struct SweepRoute: Sendable {
     let patience: NodePatience
     /// Whether anyone still waits for the job.
     let isWanted: @Sendable () -> Bool
+    /// Set if the signer sweeps by itself: the most for each address's new move.
+    var parts: [Address: Amount]?
     private let terms: PaymentTerms
     private let recipient: Party
     private let gasSource: Party?
@@ -74,7 +74,7 @@ struct SweepRoute: Sendable {
         let destination = try order.wallet(named: order.to, in: rules, on: names.chain.network)
         let gasWallet = try order.gasFrom.map { try order.wallet(named: $0, in: rules, on: names.chain.network) }
         let asset = try order.asset(among: names)
-        let usualMinimum = Self.isStablecoin(asset, on: names.chain) ? "1" : "0"
+        let usualMinimum = asset.isStablecoin(on: names.chain) ? "1" : "0"
         guard let minimum = Amount(order.minimum ?? usualMinimum, decimals: asset.decimals) else {
             throw RequestError(
                 .outOfRange, field: "min",
@@ -118,14 +118,6 @@ struct SweepRoute: Sendable {
 
     var destination: Address { recipient.payer.address }
 
-    private static func isStablecoin(_ asset: Currency, on chain: ChainName) -> Bool {
-        guard let contract = asset.contract?.description,
-            let known = KnownChain.find(chain.network, on: chain.evmID.map(ChainID.number))
-        else { return false }
-        return known.tokens.contains { $0.contract == contract }
-            || known.peggedDecimals(of: asset.symbol) == asset.decimals
-    }
-
     private static func payer(_ wallet: WalletSource, on chain: ChainName, _ client: WalletClient) async throws -> Payer
     {
         let text = try await client.firstAddress(of: wallet, on: chain.network)
@@ -153,11 +145,11 @@ struct SweepRoute: Sendable {
 
     // MARK: Paying
 
-    func pay(topUp id: SweepID, of amount: Amount, to deposit: Payer) async throws {
+    func pay(topUp id: SweepID, of amount: Amount, to deposit: Payer, note: String?) async throws {
         let source = try requireGasSource().payer
         let wallet = OwnWallet.derived(type: seedType, data: deposit.wallet.seedData ?? "")
         do {
-            try await pay(id, names.coin.text(amount), from: source, to: deposit.address, of: wallet, note: nil)
+            try await pay(id, names.coin.text(amount), from: source, to: deposit.address, of: wallet, note: note)
         } catch let refusal as SignerRefusal where refusal.needsConfirmation {
             let hint = refusal.hint(at: clock.now).map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
             throw CommandFailure.failed(refusal.sentence + hint)
@@ -205,6 +197,8 @@ struct SweepRoute: Sendable {
 
     /// Imports the top-ups of other journals, as far as the log can be read.
     func readAuditLog() async {
+        // Each wallet reports a failure, when it requires the reading.
+        if (try? await isWatched) == true { try? await chain.context.sweepLog.read(after: clock.instant) }
         if !payments.accounts.isEmpty { _ = await payments.readings.ask(.read(after: clock.instant, .nothing)) }
     }
 
@@ -232,8 +226,15 @@ struct SweepRoute: Sendable {
     }
 
     /// The number of the sweep to continue; nil if the next one is new.
-    func unfinishedSweep(in history: SweepHistory, of deposit: Payer) async throws -> Int64? {
-        if let move = history.lastMove, try await !isOver(move, of: deposit) { return move.number }
+    ///
+    /// - Parameter record: nil unless the address is watched.
+    func unfinishedSweep(in history: SweepHistory, _ record: HoldingRecord?, of deposit: Payer) async throws -> Int64? {
+        if let record {
+            let move = record.unfinished.flatMap { SweepID($0.id) }
+            if let move, move.deposit == name(of: deposit) { return move.number }
+        } else if let move = history.lastMove, try await !isOver(move, of: deposit) {
+            return move.number
+        }
         guard let topUp = history.topUpWithoutMove else { return nil }
         // Another journal can have the move of an old top-up, and of a paid one that this journal didn't request.
         if let report = try await payments.report(withID: PaymentID(topUp.text)), report.payment.caller != nil {
@@ -244,19 +245,13 @@ struct SweepRoute: Sendable {
     }
 
     private func isOver(_ move: SweepID, of deposit: Payer) async throws -> Bool {
-        var last = try await find(move)
-        // Perhaps no signer has watched it since the last sweep.
-        for _ in 0..<Self.mostSurveys where last?.isFinal == false {
-            var isUpToDate = true
-            do {
-                isUpToDate = try await chain.lookUpMore(for: deposit)
-            } catch let error as SignerError where error.isOf(.addressInUse) {
-                // That signer is watching it.
-            }
-            last = try await find(move)
-            if isUpToDate { break }
+        do {
+            // Perhaps no signer has followed it since the last sweep.
+            try await chain.lookUp(for: deposit) { try await find(move)?.isFinal == false }
+        } catch let error as SignerError where error.isOf(.addressInUse) {
+            // That signer is following it.
         }
-        guard let last else { return true }
+        guard let last = try await find(move) else { return true }
         // No reading of the log will explain a deposit's nonce, but its balance shows what is left to sweep.
         return last.isOver || deposit.isDeposit && last.state == .outcomeUnknown
     }
@@ -325,6 +320,7 @@ struct SweepRoute: Sendable {
     func admission() async throws -> SweepAdmission<RulesForecast> {
         let rules = try await chain.context.rules.recent()
         let holder = rules.budgets.isEmpty ? nil : try await chain.context.rules.runs().holder
-        return SweepAdmission(forecast: RulesForecast(rules, holder: holder), symbol: asset.symbol)
+        return SweepAdmission(
+            forecast: RulesForecast(rules, holder: holder), symbol: asset.symbol, isAutomatic: parts != nil)
     }
 }

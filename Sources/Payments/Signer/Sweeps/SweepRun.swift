@@ -48,6 +48,7 @@ struct SweepRun {
     /// - Parameter report: gets how many deposits have been read, and each ``SweepResult`` once, as soon as its batch
     ///   is over.
     mutating func sweep(report: (_ readCount: Int, [WrittenJSON]) -> Void) async throws {
+        if !isQuery { try await route.requireNoOtherWatcher() }
         var seen: Set<[UInt8]> = []
         let deposits = route.order.deposits.filter { seen.insert(Array($0.utf8)).inserted }
         let isOneBatch = deposits.count <= Self.batchSize
@@ -79,7 +80,7 @@ struct SweepRun {
         }
     }
 
-    private mutating func runBatch(
+    mutating func runBatch(
         of deposits: [String], onlySurveying: Bool, isLast: Bool = true
     ) async throws -> [DepositSweep] {
         guard route.isWanted(), !Task.isCancelled else {

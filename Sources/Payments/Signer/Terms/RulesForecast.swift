@@ -163,6 +163,9 @@ struct RulesForecast {
         return outcome
     }
 
+    /// Before any payment; nil if no run holds the budget's grant.
+    func left(of budget: Budget) -> WholeUnits? { atStart[budget.name] }
+
     /// What the payments so far need of each budget.
     var budgets: [CheckedBudget] {
         rules.budgets.compactMap { budget in

@@ -20,6 +20,7 @@ package struct SweepOrder: APIObject {
     package var timeout: Int64?
     package var onlyAddresses = false
     package var onlyUse = false
+    package var movesUncredited = false
 
     package static let members: [Member<Self>] = [
         Member(\.symbol, "symbol", Forms.term, "The asset, by its symbol in the rules."),
@@ -43,6 +44,9 @@ package struct SweepOrder: APIObject {
         Member(
             \.onlyUse, "only_use", TrueOrAbsent(),
             "Sweep nothing, and set `unused` for each wallet that has no history on the chain and holds no asset."),
+        Member(
+            \.movesUncredited, "uncredited", TrueOrAbsent(),
+            "Sweep whole balances, although another signer watches these wallets. It can then miss deposits."),
     ]
 
     package init() {}
@@ -103,6 +107,8 @@ package struct SweepResult: APIObject {
     package var reason: String?
     package var explanation: String?
     package var isUnused = false
+    /// The reason of its problem. The API doesn't have this.
+    package var cause: String?
 
     package static let members: [Member<Self>] = [
         Member(\.data, "seed_data", Text(), "The wallet's seed data."),
@@ -112,7 +118,9 @@ package struct SweepResult: APIObject {
         Member(\.move, "payment", Forms.payment.optional, "The payment of the deposit itself."),
         Member(\.problem, "error", Text().optional, "Why it has failed or is delayed, unless a payment explains that."),
         Member(\.left, "left", Text().optional, "The amount that was left in the wallet on purpose, with its symbol."),
-        Member(\.reason, "reason", Text().optional, "Why: `below_minimum`, `below_fee` or an error reason."),
+        Member(
+            \.reason, "reason", Text().optional,
+            "Why: `below_minimum`, `below_fee`, `uncredited`, `unexplained`, `earlier_sweep` or an error reason."),
         Member(\.explanation, "explanation", Text().optional, "The same, for people."),
         Member(
             \.isUnused, "unused", TrueOrAbsent(),

@@ -30,6 +30,8 @@ struct SweepCommand: ToolCommand {
             The command sweeps through the running signer whose URL is in RENCLAVE_SIGNER, or directly with --node. \
             With both, it requests only the top-ups from that signer.
 
+            From wallets that a signer watches, it moves only the deposits that the backend has credited.
+
             To create the rules for sweeping, run renclave rules add deposits.
             """,
         examples: [
@@ -81,6 +83,9 @@ struct SweepCommand: ToolCommand {
     @Option(help: ArgumentHelp("The chain, if there are nodes for several.", valueName: "name"))
     var chain: String?
 
+    @Flag(help: "Sweep whole balances, although a signer with another journal watches these wallets.")
+    var uncredited = false
+
     /// Scripts still pass it, although a deposit address needs no confirmation.
     @Flag(help: .hidden) var confirm = false
 
@@ -127,6 +132,7 @@ struct SweepCommand: ToolCommand {
             $0.minimum = min
             $0.chain = chain ?? named?.word
             $0.timeout = Int64(timeout)
+            $0.movesUncredited = uncredited
         }
         do {
             if let service, !isForOwnSigner {
@@ -164,7 +170,9 @@ struct SweepCommand: ToolCommand {
         if let list, list.hasAddresses { confirmation = try await compare(list, order, signer, in: session) }
         signer.carryOn(with: [])
         var results = try await signer.results(of: order, remarkingOn: session.output) { some in
-            let shown = some.filter { $0.state != .empty && $0.left == nil }
+            let shown = some.filter {
+                [.swept, .sweptBefore].contains($0.state) || $0.state != .empty && $0.left == nil
+            }
             if !format.json, !shown.isEmpty { try session.output.lines(shown.map(line)) }
         }
         let steps = Set(results.flatMap { [$0.topUp?.id, $0.move?.id] })

@@ -12,7 +12,7 @@ import Timing
 /// Follows one chain's sweeps until they are final, also after their job, a restart or a takeover.
 ///
 /// It holds a limited number of deposit addresses at a time. If more have an open payment, they take turns.
-actor DepositWatch {
+actor OpenSweeps {
     private static let mostHeld = 100
     private static let turn = Duration.seconds(30)
 

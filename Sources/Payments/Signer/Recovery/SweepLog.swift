@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import GatewayAccess
+import Intent
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
+import TextFormats
+import Timing
+
+/// The one reading of the audit log that all deposit addresses share, from one ``Bookmark``.
+///
+/// A journal that has watched stores each sweep that it lacks, until ``PayingChain/settledRecord(of:from:)`` imports
+/// it. Any other journal only learns which seed types someone watches. It doesn't use the ``LogFollower``, because
+/// payments would have to wait for its first reading.
+actor SweepLog {
+    private struct Reading {
+        let term: Term
+        let isWatching: Bool
+        let began: Instant
+        let result: Result<Bookmark, SignerError>
+    }
+
+    /// Of the knowledge that a journal hasn't watched.
+    private static let lifetimeOfType = Duration.seconds(60)
+
+    private let journal: Journal
+    private let readings: LogReadings
+    /// nil if nothing is verified, or the journal takes no IDs.
+    private let log: PaymentLog?
+    private var last: Reading?
+    /// Of the last reading for watched addresses that has succeeded.
+    private var readTerm: Term?
+    private var knownType: (type: String?, term: Term?, time: Instant)?
+    private var isReading = false
+    private var waiters: [CheckedContinuation<Void, Never>] = []
+
+    init(journal: Journal, readings: LogReadings, client: WalletClient, options: SendingOptions) {
+        self.journal = journal
+        self.readings = readings
+        log = PaymentLog(for: journal, client: client, options: options, clock: readings.clock)
+    }
+
+    private var now: Instant { readings.clock.instant }
+
+    // MARK: Which wallets are watched
+
+    /// nil unless the journal has watched.
+    ///
+    /// - Parameter isFresh: false spares an ordinary payment the journal's round trip, and lets the `sign` call work
+    ///   while the journal is down.
+    func watchedType(isFresh: Bool = true) async throws -> String? {
+        let term = journal.term
+        if let knownType, knownType.term == term {
+            if knownType.type != nil || !isFresh && now < knownType.time + Self.lifetimeOfType { return knownType.type }
+        }
+        guard isFresh || journal.isUsable else { return knownType?.type }
+        let type = try await journal.read { try $0.watchedSeedType() }
+        knownType = (type, term, now)
+        return type
+    }
+
+    /// Whether only credited money may leave the wallet. That holds for the whole seed type, because the backend's next
+    /// `highest` can add any number, and a restart any file.
+    ///
+    /// - Parameter isOwn: whether the signer pays from it. Then it must have a number, or be in the file of deposits.
+    func watches(_ origin: WalletOrigin?, isOwn: Bool, isFresh: Bool = true) async throws -> Bool {
+        guard let origin, try await watchedType(isFresh: isFresh)?.utf8.elementsEqual(origin.type.utf8) == true else {
+            return false
+        }
+        let data = Array(origin.data.utf8)
+        if !isOwn || StoredWallet.number(in: data) != nil { return true }
+        return try await journal.read { try !$0.database.run(Self.walletQuery, [data]).isEmpty }
+    }
+
+    private static let walletQuery = "SELECT 1 FROM deposit_wallets WHERE data = ? LIMIT 1"
+
+    /// Whether the log shows a sweep of credited deposits. It throws only if this journal has never read the log.
+    func showsWatcher(ofType type: String) async throws -> Bool {
+        try await read(after: now, isWatching: false).watchedWords.contains(SweepNote.word(ofType: type))
+    }
+
+    // MARK: Readings for watched addresses
+
+    /// Afterwards, the journal has each sweep that was signed before that time.
+    func read(after time: Instant) async throws { _ = try await read(after: time, isWatching: true) }
+
+    /// Reads only if the last reading of this term has failed, or there was none. The gateway's fence covers the rest.
+    func requireReading() async throws {
+        if let last, last.term == journal.term, last.isWatching, case .success = last.result { return }
+        try await read(after: now)
+    }
+
+    /// Whether a reading has succeeded since the signer's start or takeover.
+    var hasRead: Bool { readTerm != nil && readTerm == journal.term }
+
+    /// For the engine of a watched address.
+    func report(_ demand: LogDemand) async -> LogReport {
+        do {
+            if demand == .fresh { try await read(after: now) } else { try await requireReading() }
+            return LogReport()
+        } catch {
+            return LogReport(failure: SignerError(error).sentence)
+        }
+    }
+
+    private func read(after time: Instant, isWatching: Bool) async throws -> Bookmark {
+        while isReading { await withCheckedContinuation { waiters.append($0) } }
+        let term = try journal.requireTerm()
+        if let last, last.term == term, last.isWatching == isWatching, last.began > time {
+            return try last.result.get()
+        }
+        isReading = true
+        let began = now
+        let result: Result<Bookmark, SignerError>
+        do {
+            result = .success(try await readOn(isWatching: isWatching, in: term))
+            if isWatching { readTerm = term }
+        } catch {
+            result = .failure(SignerError(error))
+        }
+        last = Reading(term: term, isWatching: isWatching, began: began, result: result)
+        isReading = false
+        for waiter in exchange(&waiters, with: []) { waiter.resume() }
+        return try result.get()
+    }
+
+    private func readOn(isWatching: Bool, in term: Term) async throws -> Bookmark {
+        // A journal that begins to watch must read the earlier sweeps too.
+        let key = Bookmark.key(caller: isWatching ? "\nsweeps" : "\nwatchers", accounts: [])
+        let stored = try await journal.read { try $0.bookmark(numbered: key) } ?? Bookmark()
+        guard let log else { return stored }
+        let reading = try await log.read(after: stored.position, of: [], caller: nil, addingSweeps: isWatching) {
+            [journal] page in
+            guard !page.signatures.isEmpty else { return }
+            try await journal.write(in: term) { try $0.add(loggedSweeps: page.signatures) }
+        }
+        if let failure = reading.failure, isWatching || stored.position == nil {
+            throw SignerError.unreadableLog(failure)
+        }
+        // People are asked about a missing part only once, for the signer's own addresses.
+        if isWatching, !reading.isComplete || reading.archived != nil,
+            let obstacle = await readings.firstReport(in: term).obstacle(isRestored: false)
+        {
+            throw obstacle
+        }
+        var next = stored
+        next.watchedWords.formUnion(reading.watchedWords)
+        if reading.isWhole { next.position = reading.position }
+        if next != stored { try await journal.write(in: term) { [next] in try $0.save(next, numbered: key) } }
+        return next
+    }
+}
+
+/// A signature of a sweep that the journal lacked when it read the audit log.
+struct StoredSweep: Sendable {
+    let signature: RecoveredSignature
+    /// Whether its address's engine has it by now.
+    let isImported: Bool
+}
+
+extension Records {
+    fileprivate func add(loggedSweeps signatures: [RecoveredSignature]) throws {
+        for each in try unknown(in: LogExtract(signatures: signatures)).signatures {
+            guard let id = each.id else { continue }
+            let body = String(decoding: each.written.bytes, as: UTF8.self)
+            try database.queue(
+                "INSERT INTO logged_sweeps VALUES (?, ?, ?, ?, ?, false) ON CONFLICT DO NOTHING",
+                [each.chainID, each.from, each.transaction, id, body])
+        }
+    }
+
+    /// Of any token, the oldest first.
+    func loggedSweeps(from address: Address, on chain: ChainName) throws -> [StoredSweep] {
+        let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ?"
+        return try database.run(sql, [chain.id, address.description]).map { row in
+            let body: String = try row["body"]
+            return try StoredSweep(
+                signature: RecoveredSignature(response: Array(body.utf8)), isImported: row["is_imported"])
+        }.sorted { $0.signature.time < $1.signature.time }
+    }
+
+    func markAsImported(_ signatures: [RecoveredSignature]) throws {
+        for each in signatures {
+            try database.queue(
+                "UPDATE logged_sweeps SET is_imported = true WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
+                [each.chainID, each.from, each.transaction, each.id ?? ""])
+        }
+    }
+}
