@@ -514,6 +514,7 @@ let tests: [Target] = [
             "Networks", "NodeAccess", "Operations", "ProcessKit", "Protocol", "RuleAnalysis", "Rules", "Session",
             "SignedOperations", "Signer", "SignerAPI", "TextFormats", "Timing", "VectorKit", "VerifiedLog",
         ]),
+    .tests("Tool/DepositTests", ["ChainNaming", "DepositBook", "Intent", "VectorKit"]),
     .tests(
         "Tool/SandboxChainTests",
         ["Chains", "Contract", "Intent", "Primitives", "SandboxChain", "TextFormats", .nioHTTP1]),

@@ -20,6 +20,7 @@ FOR_THE_TOOL = {"Client", "Members", "Payments", "Books", "Tool"}
 LAYERS = {
     "Intent": {"Chains", "Wallets"}, "ABI": {"Chains", "Wallets"}, "Rules": {"Chains", "Wallets"}, "Chains": {"Rules"},
     "RuleAnalysis": {"Session", "HTTPClient"}, "Console": {"Members"},
+    "DepositBook": {"HTTPClient", "PaymentJournal", "Session", "Timing"},
     "ChainTransfers": {"DepositBook", "PaymentEngine"},
 }
 # A folder, and the other folders of the tool that its modules may need.

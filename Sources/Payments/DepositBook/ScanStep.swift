@@ -74,7 +74,7 @@ package struct BalanceCycle: Equatable, Sendable {
     ///   - most: the limit for one round. A cycle that is behind catches up in the next ones.
     package mutating func take(of count: Int, period: Int64, batch: Int, most: Int, now: Int64) -> Range<Int> {
         if next >= count, now - startedAt >= period {
-            startedAt = max(startedAt + period, now - period)
+            startedAt = now - startedAt < 2 * period ? startedAt + period : now
             next = 0
         }
         // The clock has been set back.

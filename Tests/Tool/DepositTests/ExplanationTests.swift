@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import DepositBook
+import Intent
+import Testing
+
+@Suite("explaining a balance")
+struct ExplanationTests {
+    @Test("While a node omits a deposit, nothing on that address is offered or swept")
+    func omitted() {
+        var scene = DepositScene()
+        scene.receive(30, then: .credit)
+        scene.receive(40)
+        scene.omitted = scene.chain.mine(100)
+        scene.receive(50)
+        #expect(scene.journal.status.trouble?.cause == .mismatch)
+        #expect(scene.journal.status.trouble?.difference == Amount(100))
+        #expect(scene.journal.offered == [])
+        #expect(scene.sweepable == .unexplained)
+        scene.omitted = []
+        scene.explain()
+        #expect(scene.listed == ["30 credited", "40 received", "100 received", "50 received"])
+        #expect(scene.journal.status.dueAt == nil)
+    }
+
+    @Test("An old, swept deposit doesn't explain an equal new one, even if the node omits the sweep too")
+    func equalAmounts() {
+        var scene = DepositScene()
+        scene.chain.mine(100)
+        scene.omitted = scene.chain.sweep(100) + scene.chain.mine(100)
+        scene.explain(.quick)
+        #expect(scene.listed == [])
+        #expect(scene.journal.status.trouble?.cause == .mismatch)
+    }
+
+    @Test("An omitted deposit that cancels an open sweep is found with the sweep's outcome", arguments: [true, false])
+    func cancelling(isDepositFirst: Bool) {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        if isDepositFirst { scene.chain.mine(100) }
+        scene.chain.sweep(100, isOpen: true)
+        if !isDepositFirst { scene.chain.mine(100) }
+        scene.explain()
+        #expect(scene.sweepable == .awaitingSweep)
+        scene.chain.learnOutcomes()
+        #expect(scene.sweepable == .awaitingSweep)
+        #expect(!scene.agrees)
+        scene.explain()
+        #expect(scene.listed == ["100 swept", "100 received"])
+    }
+
+    @Test("After a lost journal, only the history of unswept money is needed")
+    func lost() {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        scene.chain.sweep(100)
+        let id = scene.receive(100, then: .credit)
+        (scene.journal, scene.pruned) = (HoldingJournal(), 2)
+        scene.explain(.quick)
+        #expect(scene.journal.listed.map(\.id) == [id])
+        #expect(scene.listed == ["100 received"])
+    }
+
+    @Test("A restored book takes a sweep in pruned blocks from the log", arguments: [true, false])
+    func restored(hasOutcome: Bool) {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        let sweep = scene.chain.sweep(100)[0]
+        let unknown = LoggedSweep.Outcome.unknown(transactions: [sweep.transaction], after: 1)
+        if !hasOutcome { scene.chain.sweeps = [LoggedSweep(paymentID: nil, amount: sweep.amount, outcome: unknown)] }
+        scene.pruned = scene.chain.head
+        scene.chain.mine(100)
+        scene.explain(.quick)
+        #expect(scene.listed == ["100 swept", "100 received"])
+    }
+
+    @Test("A sweep with an unknown outcome stops an unchanged balance, until a full explanation shows that it expired")
+    func unknownOutcome() {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        let unknown = LoggedSweep.Outcome.unknown(transactions: [[7]], after: 1)
+        scene.chain.sweeps = [LoggedSweep(paymentID: nil, amount: Amount(100), outcome: unknown)]
+        scene.chain.head += 5
+        scene.explain()
+        #expect(scene.sweepable == .unexplained)
+        scene.explain(.full)
+        #expect(scene.sweepable == .amount(Amount(100)))
+    }
+
+    @Test("The first scan reads no history for dust, and any other stops below the minimum")
+    func belowMinimum() {
+        var scene = DepositScene()
+        scene.chain.mine(9)
+        scene.chain.head += 100
+        scene.explain(.quick)
+        #expect(scene.pages == 0)
+        scene.journal = HoldingJournal()
+        scene.chain.mine(100)
+        scene.explain()
+        #expect(scene.pages == 1)
+        #expect(scene.listed == ["100 received"])
+    }
+
+    @Test("A deposit doesn't pass as dust if the node omits one of its two transfers")
+    func halfOmitted() {
+        var scene = DepositScene()
+        scene.omitted = [scene.chain.mine(6, 6)[0]]
+        scene.explain()
+        #expect(scene.journal.status.trouble?.cause == .mismatch)
+    }
+
+    @Test("A deposit that nearly cancels an outflow doesn't pass as dust", arguments: [true, false])
+    func nearlyCancelling(isOmittedSweep: Bool) {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        if isOmittedSweep {
+            scene.omitted = scene.chain.sweep(100, isOpen: true) + scene.chain.mine(105)
+        } else {
+            scene.chain.mine(-100)
+            scene.omitted = scene.chain.mine(105)
+        }
+        scene.explain()
+        #expect(scene.journal.status.trouble?.cause == .mismatch)
+    }
+
+    @Test("Credits and transfers that arrive during a long explanation are kept")
+    func resumed() {
+        var scene = DepositScene()
+        let id = scene.receive(100)
+        scene.chain.mine(50)
+        let explanation = scene.begin()
+        scene.journal.apply(explanation, now: 0)
+        #expect(scene.journal.status.trouble?.cause == .reading)
+        scene.journal.request(.credit, id)
+        let later = scene.chain.mine(20)
+        scene.journal.change { $0.notice(later, now: 0) }
+        scene.finish(explanation)
+        #expect(scene.listed == ["100 credited", "50 received"])
+        #expect(scene.journal.status.dueAt == 0)
+    }
+
+    @Test("A search through empty blocks gives up, and the next one goes twice as far")
+    func bounded() {
+        var scene = DepositScene()
+        scene.chain.mine(100)
+        scene.chain.head += 100
+        scene.explain()
+        #expect(scene.pages == 32)
+        scene.explain()
+        #expect(scene.listed == ["100 received"])
+    }
+
+    @Test("A balance from a node that lags behind the book changes nothing")
+    func lagging() {
+        var scene = DepositScene()
+        scene.receive(100)
+        let before = scene.journal.book
+        scene.chain.head = 0
+        #expect(scene.agrees)
+        scene.explain()
+        #expect(scene.journal.book == before)
+    }
+
+    @Test("A deposit that a wrong balance has hidden is found by a later attempt")
+    func wrongBalance() {
+        var scene = DepositScene()
+        scene.chain.mine(100)
+        scene.chain.head = 9
+        let wrong = BlockBalance(block: 9, amount: .zero)
+        scene.finish(Explanation(of: scene.journal.book, balance: wrong, sweeps: [], terms: scene.terms))
+        for _ in 0..<4 { scene.explain() }
+        #expect(scene.listed == ["100 received"])
+    }
+
+    @Test("An accepted remainder lets later deposits be offered, stays on the address, and can still be explained")
+    func remainder() {
+        var scene = DepositScene()
+        #expect(!scene.journal.change { $0.acceptRemainder(now: 0) })
+        scene.chain.mine(100)
+        scene.pruned = 1
+        let later = scene.receive(50)
+        #expect(scene.journal.status.trouble?.cause == .noHistory)
+        scene.accept()
+        #expect(scene.listed == ["50 received"])
+        scene.journal.request(.credit, later)
+        #expect(scene.sweepable == .amount(Amount(50)))
+        scene.chain.sweep(50)
+        scene.explain()
+        #expect(scene.sweepable == .nothing)
+        scene.explain(.full)
+        #expect(scene.agrees)
+        scene.pruned = -1
+        scene.explain(.full)
+        #expect(scene.listed == ["100 received", "50 swept"])
+        #expect(scene.journal.status.remainder == .zero)
+    }
+
+    @Test("An acceptance covers only the difference that the operator saw")
+    func grownDifference() {
+        var scene = DepositScene()
+        scene.omitted = scene.chain.mine(100)
+        scene.explain()
+        scene.omitted += scene.chain.mine(50)
+        scene.accept()
+        #expect(scene.journal.status.trouble?.isAccepted == false)
+        #expect(scene.journal.status.remainder == .zero)
+    }
+
+    @Test("Dust that a node has omitted isn't counted twice, which could hide a deposit")
+    func dustFoundLater() {
+        var scene = DepositScene()
+        scene.blocksInPage = 100
+        scene.chain.mine(100)
+        scene.omitted = scene.chain.mine(4)
+        scene.explain()
+        scene.omitted = scene.chain.mine(12)
+        scene.explain()
+        #expect(scene.journal.status.trouble?.difference == Amount(12))
+    }
+
+    @Test("An accepted difference doesn't let an old deposit stand in for an omitted one", arguments: [true, false])
+    func acceptedAndEqual(isSeized: Bool) {
+        var scene = DepositScene()
+        scene.blocksInPage = 100
+        if isSeized { scene.receive(100, then: .credit) }
+        let difference = scene.chain.mine(isSeized ? -100 : 100)
+        scene.omitted = difference
+        scene.explain()
+        scene.accept()
+        scene.omitted = scene.chain.mine(100) + (isSeized ? difference : [])
+        for _ in 0..<4 { scene.explain() }
+        #expect(scene.journal.status.trouble?.cause == .mismatch)
+    }
+
+    @Test("A seized balance stays unexplained until an operator accepts it")
+    func seized() {
+        var scene = DepositScene()
+        scene.receive(100, then: .credit)
+        scene.omitted = scene.chain.mine(-100)
+        let later = scene.receive(50)
+        #expect(scene.journal.status.trouble?.isShortfall == true)
+        scene.accept()
+        #expect(scene.sweepable == .uncredited(later))
+    }
+}
