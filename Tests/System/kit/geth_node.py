@@ -2,20 +2,21 @@
 # Copyright (c) the renclave authors
 """A node that answers as geth does, and has the faults that a test gives it.
 
-Methods and errors are those of go-ethereum v1.17.5: internal/ethapi/api.go, internal/ethapi/errors.go, rpc/errors.go
-and eth/gasestimator/gasestimator.go. It makes a block only when it is told to.
+Methods and errors are those of go-ethereum v1.17.5: internal/ethapi/api.go, internal/ethapi/errors.go, rpc/errors.go,
+eth/filters and eth/gasestimator/gasestimator.go. It makes a block only when it is told to.
 """
 
 import contextlib
 import json
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from background import repeating
 from evm_chain import CHAIN_ID, GAS_LIMIT, GWEI, Block, EVMChain, Receipt, Transaction, decoded, unhex
 from geth_pool import GethPool, Refusal
 from http_double import JSONServer
+from listing_faults import ListingFaults
 
 SEND = "eth_sendRawTransaction"
 
@@ -41,6 +42,8 @@ class GethNode(JSONServer):
         self.lag: Callable[[], int] = lambda: 0
         self.kept_states: float = 128  # before the head's; an archive node has math.inf
         self.most_log_blocks = 10_000  # in one eth_getLogs, as geth's --rpc.rangelimit
+        self.most_topics = 1000  # at one position of a filter, as geth's --rpc.logquerylimit
+        self.has_finalized, self.listing = True, ListingFaults()
         self.faults: dict[str, Callable[[list], Any]] = {}
         self.calls: list[str] = []
         self.last_headers: Any = None
@@ -130,14 +133,12 @@ class GethNode(JSONServer):
             return METHODS[method](View(self, 0 if method == SEND else self.lag()), *parameters)
 
 
-def is_wanted(log: dict, query: dict) -> bool:
-    """Whether the filter of an eth_getLogs matches a log."""
-    def matches(wanted: str | list | None, value: str) -> bool:
-        return not wanted or value in [each.lower() for each in ([wanted] if isinstance(wanted, str) else wanted)]
-
-    topics = query.get("topics", [])
-    return (matches(query.get("address"), log["address"]) and len(topics) <= len(log["topics"])
-            and all(map(matches, topics, log["topics"])))
+def matching(logs: Iterable[dict], query: dict) -> list[dict]:
+    """The logs that the filter of an eth_getLogs matches."""
+    address, *topics = ({each.lower() for each in ([wanted] if isinstance(wanted, str) else wanted or [])}
+                        for wanted in (query.get("address"), *query.get("topics", [])))
+    return [log for log in logs if len(topics) <= len(log["topics"]) and all(
+        not wanted or value in wanted for wanted, value in zip((address, *topics), (log["address"], *log["topics"])))]
 
 
 class View:
@@ -148,6 +149,8 @@ class View:
         self.head = self.chain.blocks[max(0, self.chain.head.number - lag)]
 
     def find(self, tag: str) -> Block | None:
+        if tag in ("safe", "finalized") and not self.node.has_finalized:
+            raise Refusal(f"{tag} block not found")
         final = max(0, self.chain.finalized - (self.chain.head.number - self.head.number))
         named = {"latest": self.head.number, "pending": self.head.number, "earliest": 0, "safe": final,
                  "finalized": final}
@@ -221,11 +224,16 @@ class View:
 
     def logs(self, query: dict) -> list[dict]:
         """Pruned blocks are left out without an error."""
+        if any(isinstance(each, list) and len(each) > self.node.most_topics for each in query.get("topics", [])):
+            raise Refusal("exceed max addresses or topics per search position")
+        if not self.find(query["toBlock"]):
+            raise Refusal("block range extends beyond current head block", -32602)
         first, last = (self.header(query[name]).number for name in ("fromBlock", "toBlock"))
         if last - first >= self.node.most_log_blocks:
             raise Refusal(f"exceed maximum block range: {self.node.most_log_blocks}", -32602)
         receipts = [each for number in range(first, last + 1) for each in self.receipts(hex(number)) or []]
-        return [log for each in receipts for log in each["logs"] if is_wanted(log, query)]
+        return self.node.listing.applied(matching((log for each in receipts for log in each["logs"]), query),
+                                         "transactionHash")
 
     def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
         """The output of a call, and all its gas."""

@@ -21,6 +21,7 @@ class JSONServer(http.server.ThreadingHTTPServer):
 
         def do_POST(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            self.server.request_paths.append(self.path)
             try:
                 status, answer, *headers = self.server.answer(self.command, self.path, self.headers, body)
             except Hangup:
@@ -41,6 +42,7 @@ class JSONServer(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
+        self.request_paths = []
 
     def handle_error(self, *_):
         """A client may be gone."""

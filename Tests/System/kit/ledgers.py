@@ -5,6 +5,7 @@
 import base64
 import hashlib
 import itertools
+import math
 import struct
 
 from embit import bip32, bip39
@@ -49,6 +50,21 @@ class Ledger:
         for amount, is_token in (dollars * DOLLAR, True), (int(coins * self.unit), False):
             if amount:
                 self.pay(self.CUSTOMER, to, amount, is_token)
+
+    def omit(self, name, times=math.inf):
+        """The node leaves a transaction out of this many lists of events or signatures. 0 ends that."""
+        self.node.listing.omitted[name.removeprefix("0x")] = times
+
+    def repeat(self, name):
+        """The node lists a transaction's events, or its signature, twice."""
+        self.node.listing.repeated.add(name.removeprefix("0x"))
+
+    def lag(self, blocks):
+        """Every read sees the chain this many blocks back."""
+        self.node.lag = lambda: blocks
+
+    def requests(self):
+        return len(self.node.request_paths)
 
 
 class EVM(Ledger):
@@ -120,6 +136,9 @@ class EVM(Ledger):
     def prune(self):
         self.node.pruned_below = self.node.chain.head.number
 
+    def forget_history(self):
+        self.node.pruned_below = self.node.chain.head.number + 1
+
 
 class Solana(Ledger):
     name, network, coin, token, unit, float = "solana", "solana", "SOL", "USDC", SOL, 1
@@ -185,6 +204,9 @@ class Solana(Ledger):
     def prune(self):
         self.node.pruned_below = self.chain.head.slot - 45
 
+    def forget_history(self):
+        self.node.pruned_below = self.chain.head.slot + 1
+
 
 class Tron(Ledger):
     name, network, coin, token, unit, float = "tron", "tron", "TRX", "USDT", TRX, 2000
@@ -249,3 +271,6 @@ class Tron(Ledger):
 
     def prune(self):
         self.node.pruned_below = self.node.head.number - 22
+
+    def forget_history(self):
+        self.node.receipts_from = self.node.head.number + 1

@@ -14,6 +14,7 @@ from typing import Any
 from background import repeating
 from geth_node import HTTPFailure
 from http_double import JSONServer
+from listing_faults import ListingFaults
 from solana_chain import BLOCKHASH_AGE, FINALITY, USUAL_LAG, SolanaChain
 from solana_rpc import METHODS, RPCError, View
 
@@ -41,6 +42,8 @@ class SolanaNode(JSONServer):
         self.gap = range(0)  # slots that the ledger doesn't have, as after a restart from a snapshot
         self.hole = range(0)  # slots that superbank's store has lost, whose statuses no cache has either
         self.status_cache_blocks = 300  # getSignatureStatuses knows this many finalized blocks without the ledger
+        self.listing = ListingFaults()  # of getSignaturesForAddress
+        self.most_accounts = 100  # in one getMultipleAccounts; some providers allow 5
         self.priority_fee = 0  # micro-lamports per compute unit, in each recent block
         self.http_status: int | None = None  # what a proxy returns for every call, such as 429
         self.faults: dict[str, Callable[[list], Any]] = {}

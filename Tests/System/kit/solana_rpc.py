@@ -11,6 +11,7 @@ import base64
 import bisect
 import itertools
 import operator
+import struct
 from collections.abc import Callable
 from typing import Any
 
@@ -37,6 +38,7 @@ NO_HISTORY, NOT_INDEXED, UNSUPPORTED_VERSION, BEHIND, INVALID = -32011, -32014, 
 UNKNOWN_CURSOR = -32020
 EPOCH_SLOTS, PACKET_SIZE, VERSION_1_SIZE, VERSION_1 = 432_000, 1232, 4096, b"\x81"
 SLOT = operator.attrgetter("slot")
+CLOCK, SYSVARS = "SysvarC1ock11111111111111111111111111111111", "Sysvar1111111111111111111111111111111111111"
 
 Config = dict | None
 
@@ -103,6 +105,12 @@ def blockhash(block: Block) -> dict:
     return {"blockhash": str(block.hash), "lastValidBlockHeight": block.last_valid_height}
 
 
+def clock(block: Block) -> Account:
+    """The slot, the start of its epoch, the epoch, that of the leader schedule, and the time."""
+    epoch = block.slot // EPOCH_SLOTS
+    return Account(1_169_280, struct.pack("<QqQQq", block.slot, 0, epoch, epoch + 1, int(block.time)), key(SYSVARS))
+
+
 def status(outcome: Outcome) -> dict:
     return {"err": outcome.err, "status": {"Err": outcome.err} if outcome.err else {"Ok": None}}
 
@@ -162,11 +170,11 @@ class View:
                 "transactionCount": sum(each.block.slot <= block.slot for each in self.chain.mined())}
 
     def accounts(self, addresses: list[str], config: Config = None) -> dict:
-        require_at_most(len(addresses), 100)
+        require_at_most(len(addresses), self.node.most_accounts)
         require_base64(config, "base64")
         block, part = self.tip(config), option(config, "dataSlice")
         cut = slice(part["offset"], part["offset"] + part["length"]) if part else slice(None)
-        found = [self.chain.account(address, block) for address in addresses]
+        found = [clock(block) if address == CLOCK else self.chain.account(address, block) for address in addresses]
         return in_context(block, [each and {
             "lamports": each.lamports, "owner": str(each.owner), "data": encoded(each.data[cut]),
             "executable": each.executable, "rentEpoch": 2**64 - 1, "space": len(each.data)} for each in found])
@@ -228,9 +236,10 @@ class View:
             found = (each for each in found if each.position < before.position)
         if until:
             found = itertools.takewhile(lambda each: each.position > until.position, found)
-        return [{"signature": each.signature, "slot": each.block.slot, "err": each.outcome.err, "memo": None,
-                 "blockTime": int(each.block.time), "confirmationStatus": self.confirmation(each)}
-                for each in itertools.islice(found, limit)]
+        return self.node.listing.applied((
+            {"signature": each.signature, "slot": each.block.slot, "err": each.outcome.err, "memo": None,
+             "blockTime": int(each.block.time), "confirmationStatus": self.confirmation(each)}
+            for each in itertools.islice(found, limit)), "signature")
 
     def _cursor(self, signature: str | None, tip: Block) -> Mined | None:
         mined = self.find(signature) if signature else None

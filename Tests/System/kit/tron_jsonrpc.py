@@ -9,7 +9,7 @@ both its block numbers, and the logs of `traffic_per_block` are counted but not 
 from collections.abc import Iterator
 from typing import Any
 
-from geth_node import is_wanted
+from geth_node import matching
 from tron_chain import Block
 
 JSON_RPC = "jsonrpc"
@@ -59,10 +59,10 @@ class JSONRPCView:
             if isinstance(wanted, list) and len(wanted) > MOST_ALTERNATIVES:
                 raise Refusal(INVALID_PARAMETERS, f"exceed max {name}: {MOST_ALTERNATIVES}")
         blocks = self._blocks(int(query["fromBlock"], 16), int(query["toBlock"], 16))
-        logs = [log for block in blocks for log in self._logs_in(block) if is_wanted(log, query)]
+        logs = matching((log for block in blocks for log in self._logs_in(block)), query)
         if len(logs) > MOST_LOGS:
             raise Refusal(OVER_SIZE, f"query returned more than {MOST_LOGS} results")
-        return logs
+        return self.node.listing.applied(logs, "transactionHash")
 
     def _blocks(self, first: int, last: int) -> list[Block]:
         """The range silently ends at the head. On a full node, it also silently begins at the first receipts."""

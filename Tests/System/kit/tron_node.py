@@ -16,6 +16,7 @@ from typing import Any
 from background import repeating
 from google.protobuf.message import DecodeError
 from http_double import JSONServer
+from listing_faults import ListingFaults
 from tron_api import BROADCAST, OVER_LIMIT, PATHS, View
 from tron_chain import GENESIS, USDT, Block, Receipt, Rejection, Token, Transaction, TronChain
 from tron_jsonrpc import JSON_RPC, JSONRPCView
@@ -42,7 +43,8 @@ class TronNode(JSONServer):
         self.is_history_open = False  # whether a lite node looks up transaction IDs at all
         self.receipts_from = 0  # Earlier blocks came with a snapshot, or while the history was switched off.
         self.reports_pruned_logs = True  # Before 4.8.3, eth_getLogs silently left out blocks without receipts.
-        self.max_log_blocks = 5000
+        self.max_log_blocks, self.listing = 5000, ListingFaults()
+        self.has_jsonrpc = True  # java-tron's default is off, and it has a port of its own.
         self.supports_constant = True  # java-tron's default is off.
         self.pauses = 0  # The next so many trial transfers run out of time, as during a garbage collection.
         self.has_peers = True  # Without peers, a broadcast fails before the pool.
@@ -213,7 +215,7 @@ class TronNode(JSONServer):
                 self.pass_blocks()
             if self.is_over_limit():
                 return 200, OVER_LIMIT
-        if path not in (*PATHS, JSON_RPC):
+        if path not in PATHS and not (path == JSON_RPC and self.has_jsonrpc):
             return 404, b"<html>HTTP ERROR 404 Not Found</html>"
         response = self.faults[path](request) if path in self.faults else self.honest(path, request)
         return 200, response if isinstance(response, bytes) else json.dumps(response).encode() + b"\n"
