@@ -4,10 +4,12 @@
 import Chains
 import Contract
 import FuzzKit
+import Intent
 import TextFormats
 
 @testable import Books
 @testable import ChainNaming
+@testable import ChainTransfers
 @testable import NodeAccess
 @testable import PaymentEngine
 @testable import Signer
@@ -20,10 +22,13 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
     _ = DeepJSON.result(in: bytes)
     readAsNodeReply(bytes)
+    precondition(PageSize(String(decoding: bytes.prefix(100), as: UTF8.self)).blocks > 0, "a page has no blocks")
     readAsDepositQuery(Substring(String(decoding: bytes.prefix(1000), as: UTF8.self)))
     if let node = try? JSONNode(parsing: bytes) {
         readAsSolanaOrTronReply(node)
         readAsHistory(node)
+        readAsEvents(node)
+        readAsSolanaTransfers(node)
         readAsAddressProof(node)
     }
     if let chain = ChainName(String(decoding: bytes.prefix(100), as: UTF8.self)) {
@@ -93,9 +98,40 @@ private func readAsHistory(_ node: JSONNode) {
     }
     let holdings = [key: Holding(address: key, asset: Flow.coin)]
     if let scope = scope("solana", address: key, token: "mint"),
-        let record = try? SolanaRecord(node, id: "", holdings: holdings, scope: scope)
+        let record = try? SolanaEffect(node, id: "", holdings: holdings, scope: scope)
     {
         precondition(record.execution.flows.allSatisfy(scope.concerns))
+    }
+}
+
+/// A node can return anything for a filter, but only what was asked for counts.
+private func readAsEvents(_ node: JSONNode) {
+    if let block = try? EVMReader.block(node.object()) { precondition(block.hash.count == 32 && block.time >= 0) }
+    if let block = try? TronReader.block(node.object()) { precondition(block.hash.count == 32 && block.number >= 0) }
+    guard let chain = ChainName("base") else { return }
+    let own = [UInt8](repeating: 0x11, count: 20)
+    let query = EventQuery(
+        tokens: [own], holders: [TransferEvent.topic(of: own)], directions: [.incoming, .outgoing],
+        getLogs: { _ in nil })
+    let page = EventPage(blocks: 1...9, responses: [node])
+    for transfer in (try? EventScanner(on: chain).transfers(in: page, for: query)) ?? [] {
+        precondition(transfer.holding.address.bytes == own && transfer.holding.token.bytes == own)
+        precondition(page.blocks.contains(transfer.block) && transfer.transaction.count == 32)
+    }
+}
+
+private func readAsSolanaTransfers(_ node: JSONNode) {
+    if let accounts = try? SolanaQueries.accounts(in: node, count: 1) {
+        precondition(accounts[0].tokens.bitCount <= 64)
+    }
+    if let page = try? SolanaQueries.history(in: node, before: .init(id: "a", slot: 9), limit: 2) {
+        precondition(page.isLast || !page.entries.isEmpty, "a walk makes no progress")
+    }
+    guard let chain = ChainName("solana"), let record = try? SolanaRecord(node) else { return }
+    let own = chain.address([UInt8](repeating: 0, count: 32))
+    let holding = TokenHolding(chain: chain, address: own, token: own)
+    if let transfer = try? SolanaReader.transfer(of: holding, in: own.description, by: record, id: []) {
+        precondition(transfer.amount.bitCount > 0 && transfer.counterparties.allSatisfy { $0.bytes.count == 32 })
     }
 }
 

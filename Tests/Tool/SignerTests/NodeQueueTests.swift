@@ -56,6 +56,15 @@ struct NodeQueueTests {
         #expect(after == [false, true])
     }
 
+    @Test("a payment's read goes before the background reads that came first")
+    func background() {
+        var queue = NodeQueue(rate: 10)
+        let tickets = [queue.ticket(for: "scan", as: .background), queue.ticket(for: "quote", as: .read)]
+        queue.record(RateLimit(pause: .seconds(5)), for: tickets[0], startedAt: .zero, at: .zero)
+        for ticket in tickets { _ = queue.turn(of: ticket, at: .seconds(1)) }
+        #expect(tickets.map { queue.turn(of: $0, at: .seconds(5)) == .start } == [false, true])
+    }
+
     @Test("the limit of one method holds up no other")
     func method() {
         var queue = NodeQueue(rate: 10)

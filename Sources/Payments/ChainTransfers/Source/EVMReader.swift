@@ -63,7 +63,17 @@ final class EVMReader: EventReader {
 
     // MARK: Events
 
-    func logs(_ filter: JSONValue, reaching _: Int64) async throws -> JSONNode? { try await queries.getLogs(filter) }
+    /// A backend that lags must not make the pages smaller, so the same blocks are asked for again.
+    func logs(_ filter: JSONValue, reaching _: Int64) async throws -> JSONNode? {
+        for _ in 0..<2 {
+            do {
+                return try await queries.getLogs(filter)
+            } catch let failure as ChainReader.Failure where failure.lacksState {
+                continue
+            }
+        }
+        return try await queries.getLogs(filter)
+    }
 
     func hasHistory(in blocks: ClosedRange<Int64>) async throws -> Bool {
         try await queries.hasReceipts(from: blocks.lowerBound, through: blocks.upperBound)

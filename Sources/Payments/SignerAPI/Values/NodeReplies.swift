@@ -201,6 +201,7 @@ package enum NodeReply {
     private static let missingBlocks = [
         "header not found", "header for hash not found", "missing trie node", "historical state", // geth
         "pruned history unavailable", "block body not found", "block body is missing", // geth
+        "beyond current head", // eth_getLogs in geth and reth
         "not available due to pruning", "unknown block", // Erigon
         "block not found", "is pruned", // reth
         "world state unavailable", // Besu
