@@ -39,7 +39,11 @@ def test_doctor_accepts_healthy_nodes_and_names_the_setting_that_an_unfit_one_ne
     named = payer.office.trial.run(payer.gateway.url, f"RENCLAVE_NODE=tron={tron.node.url} renclave doctor --nodes")
     assert named.stdout.count("methods can be read") == 1
     assert "Set RENCLAVE_NODE" in run(payer, "doctor --nodes", 2).stderr
-    assert examine(payer, tron, code=0)["history"]["result"] == "ok"
+    assert page.count("serves the reads for watching deposits") == 3
+    tron.node.has_jsonrpc = False
+    checks = examine(payer, tron, code=0)
+    assert checks["history"]["result"] == "ok" and checks["deposits"]["result"] == "warning"
+    assert "does not serve jsonrpc" in checks["deposits"]["finding"] and "its own port" in checks["deposits"]["cure"]
 
     tron.node.has_history = tron.node.supports_constant = False
     checks = examine(payer, tron)
