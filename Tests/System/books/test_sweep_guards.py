@@ -213,9 +213,12 @@ def test_an_unfinished_sweep_of_an_earlier_release_keeps_its_id(on_evm):
     assert on_evm.sweep("--data 1 --state alice")["1"]["payment"]["id"] == old
 
 
-def test_a_deposit_address_reads_no_log(on_evm, stack):
-    on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=250, coins=1)
-    gateway = stack.enter_context(HostileGateway(on_evm.instance).running())
-    with on_evm.ledger.mining():
-        on_evm.trial.run(gateway.url, on_evm.sweep_command("--data 1").replace("--gas-from hot", ""))
-    assert not [path for path, _ in gateway.bodies if path.startswith("/audit/")]
+def test_only_the_first_sweep_of_a_journal_reads_the_log_from_its_beginning(on_evm, stack):
+    gateway, offsets = stack.enter_context(HostileGateway(on_evm.instance).running()), []
+    for customer in 1, 2:
+        on_evm.ledger.deposit(on_evm.deposit_address(customer), dollars=250, coins=1)
+        gateway.bodies.clear()
+        with on_evm.ledger.mining():
+            on_evm.trial.run(gateway.url, on_evm.sweep_command(f"--data {customer}").replace("--gas-from hot", ""))
+        offsets.append(min(json.loads(body)["from"] for path, body in gateway.bodies if path == "/audit/lines"))
+    assert offsets[0] == 0 < offsets[1]

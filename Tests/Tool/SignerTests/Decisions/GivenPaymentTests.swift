@@ -38,4 +38,14 @@ struct GivenPaymentTests {
         try await signer.wait()
         #expect(signer.gateway.signed.isEmpty)
     }
+
+    @Test("a deposit address passes the gateway's fence only if it's watched", arguments: [false, true])
+    func fence(isWatched: Bool) async throws {
+        let signer = try await signerAfterOutage {
+            $0.isDepositAddress = true
+            $0.isWatched = isWatched
+        }
+        try await signer.order("third", of: 3)
+        #expect(signer.gateway.requests.last.map { $0.positions != nil } == isWatched)
+    }
 }
