@@ -44,7 +44,7 @@ package struct Signer: Sendable {
     private let webhook: EventWebhook?
     private let health: HealthWatch?
     /// nil unless it watches deposits.
-    private let deposits: (any DepositService)? = nil
+    private let deposits: Deposits?
 
     /// Asks the enclave for the addresses, and opens the journal.
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
@@ -71,7 +71,11 @@ package struct Signer: Sendable {
         } else {
             webhook = nil
         }
-        health = paymentCalls.map { [credentials, deposits] in
+        let deposits = paymentCalls.flatMap { calls in
+            options.deposits.map { Deposits($0, calls: calls, client: client) }
+        }
+        self.deposits = deposits
+        health = paymentCalls.map { [credentials] in
             HealthWatch($0.payments, webhook: options.webhook, copier: copier, deposits: deposits) {
                 credentials.certificate?.current.expiry
             }
@@ -91,6 +95,7 @@ package struct Signer: Sendable {
             chain: chain, signedIDs: SignedIDs(journal: served.journal, payments: served.payments))
         budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNodes()
+        try await deposits?.checkSetup()
         // With these, a payment can be accepted while the enclave is locked.
         if paymentCalls != nil { _ = try? await rules.recent() }
     }
@@ -195,6 +200,7 @@ package struct Signer: Sendable {
         timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers
         timers += calls.payments.chains.map { OpenSweeps(of: $0).timer }
         timers.append(TimerName.sweeps.timer { calls.sweeps.forgetOldJobs(at: clock.instant) })
+        timers += deposits?.timers ?? []
         if let webhook { timers.append(webhook.timer) }
         if let reporter { timers += reporter.timers() }
         if let health { timers += await health.startTimers() }

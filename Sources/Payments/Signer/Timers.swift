@@ -20,6 +20,11 @@ enum TimerName: String {
     case takeover
     /// For each chain: gives engines to the deposit addresses whose sweeps aren't final. Also forgets old jobs.
     case sweeps
+    /// For each watched chain: reads the final blocks for deposits, and compares balances. It doesn't pause while a
+    /// round has work left, except behind payments.
+    case deposits
+    /// Derives the watched addresses that are missing, behind payments and within the caller's rate limit.
+    case depositAddresses = "deposit-addresses"
     /// For each watched chain: sweeps credited deposits, as often as the chain is read, and sooner after a top-up.
     case automaticSweeps = "automatic-sweeps"
     /// For each chain: finds out whether addresses without coins for their fees have been funded.
@@ -58,6 +63,8 @@ enum TimerName: String {
         case .takeover: (.seconds(1), true)
         case .sweeps: (.seconds(1), true)
         case .automaticSweeps: (.seconds(60), true)
+        case .deposits: (.seconds(60), true)
+        case .depositAddresses: (.seconds(1), true)
         case .shortPayers: (.seconds(4), true)
         case .auditLog: (.milliseconds(250), true)
         case .logCopy: (.seconds(2), false)

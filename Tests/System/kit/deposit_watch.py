@@ -32,7 +32,8 @@ class DepositWatch:
         self.journal = self.state / "payments.sqlite"
         self.highest = 0  # the backend's highest number
         self.signer: Signer
-        self.node.chain.clock = self.time.now
+        if hasattr(self.node.chain, "clock"):  # transactions that expire
+            self.node.chain.clock = self.time.now
         fund(business, dollars=0)
 
     def options(self, since: str = "2000-01-01", sweep_at: float = NEVER) -> list[str]:
@@ -88,8 +89,8 @@ class DepositWatch:
     def deposits(self, **query: Any) -> list[dict]:
         """All pages."""
         found = (page := self.page(**query))["deposits"]
-        while "cursor" in page:
-            found += (page := self.page(**query | {"after": page["cursor"]}))["deposits"]
+        while "next" in page:
+            found += (page := self.page(**query | {"after": page["next"]}))["deposits"]
         return found
 
     def received(self) -> list[dict]:

@@ -141,6 +141,12 @@ extension Records {
         ).map(StoredWallet.init)
     }
 
+    /// Those that the journal has, in any order.
+    package func wallets(on network: Network, atPositions positions: [Int64]) throws -> [StoredWallet] {
+        try rows("SELECT * FROM deposit_wallets WHERE network = ? AND position", [network.name], among: positions)
+            .map(StoredWallet.init)
+    }
+
     /// Of all networks, in the order of their rows.
     package func wallets(afterRow row: Int64, limit: Int) throws -> [StoredWallet] {
         try database.run("SELECT * FROM deposit_wallets WHERE number > ? ORDER BY number LIMIT ?", [row, Int64(limit)])

@@ -30,7 +30,9 @@ package struct DepositOptions: Sendable {
     /// nil for the only one in the deposit rules.
     package var seedType: String?
     /// Wallets to watch beside the numbered ones.
-    package var file: DepositList?
+    private(set) var file: DepositList?
+    /// How many of those have no number.
+    private(set) var unnumberedCount = 0
     /// How many blocks make one final, itself included, on chains whose nodes call none finalized.
     package var depths: [ChainName: Int64] = [:]
     /// The pause between two readings of a chain.
@@ -40,4 +42,11 @@ package struct DepositOptions: Sendable {
 
     /// With the default thresholds.
     package init(since: Moment) { self.since = since }
+
+    /// Adds the wallets of a file.
+    package mutating func watch(_ list: DepositList) {
+        file = list
+        let unnumbered = list.deposits.lazy.map(\.data).filter { CustomerNumber.of(seedData: $0) == nil }
+        unnumberedCount = Set(unnumbered.map { Array($0.utf8) }).count
+    }
 }

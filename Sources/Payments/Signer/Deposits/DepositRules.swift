@@ -28,13 +28,16 @@ struct WatchedToken: Sendable {
 struct DepositRules: Sendable {
     let chain: ChainName
     let seedType: String
+    /// All that the rules name on this chain.
+    let assets: [Currency]
     /// Empty if the chain has no deposit rule.
     private(set) var tokens: [WatchedToken] = []
     /// Why a token with a deposit rule isn't watched, as whole sentences.
     private(set) var flaws: [String] = []
 
     init(_ rules: SigningRules, names: ChainNames, caller: String, seedType: String, options: DepositOptions) {
-        (chain, self.seedType) = (names.chain, seedType)
+        let chain = names.chain
+        (self.chain, self.seedType, assets) = (chain, seedType, names.currencies)
         let (own, type) = (rules.payments(by: caller, on: chain), Array(seedType.utf8))
         let topUps = own.filter {
             $0.contract.address == nil && $0.receivers.ownWallets?.seedTypes.contains(type) == true
@@ -71,8 +74,8 @@ struct DepositRules: Sendable {
 
     /// In dollars. A sweep and its top-up can cost several on Ethereum and Tron, and cost cents elsewhere.
     private static func usualThresholds(on chain: ChainName) -> (minimum: String, sweepAt: String) {
-        let isExpensive = chain.evmID == Amount(1) || chain.network.family == .tron
-        return ("1", isExpensive ? "100" : "10")
+        if case .tron = chain.network.family { return ("1", "100") }
+        return ("1", chain.evmID == Amount(1) ? "100" : "10")
     }
 
     private func amount(

@@ -9,17 +9,30 @@ import PaymentJournal
 import QuotedText
 import Session
 import SignerAPI
+import Synchronization
 import TextFormats
 
 /// Tells operators in the log what becomes of payments.
 struct PaymentMonitor: Sendable {
+    /// Counts the transactions that the engines have signed, so that long work can give way to them.
+    final class Signatures: Sendable {
+        fileprivate let total = Atomic(0)
+
+        var count: Int { total.load(ordering: .relaxed) }
+    }
+
+    /// For such work, after a turn in which a transaction was signed.
+    static let pauseForPayments = Duration.milliseconds(250)
+
     let logger: Logger
+    let signatures = Signatures()
 
     func log(signed transaction: TransactionID, in slot: Slot, by payer: Payer, on chain: ChainName) {
         var metadata: Logger.Metadata = [
             "from": "\(payer.address)", "transaction_id": "\(chain.text(of: transaction))",
         ]
         metadata["nonce"] = chain.evmID.map { _ in "\(slot)" }
+        signatures.total.add(1, ordering: .relaxed)
         logger.info("signed a transaction", metadata: metadata)
     }
 

@@ -59,6 +59,7 @@ package struct ListedDeposits: APIObject {
     package var deposits: [ReportedDeposit] = []
     /// The ``DepositCursor/text`` of the last deposit that was read, also if that was left out.
     package var next: String?
+    package var unverified: [String]?
     package var scans: [ReportedScan] = []
 
     package static let members: [Member<Self>] = [
@@ -66,6 +67,9 @@ package struct ListedDeposits: APIObject {
         Member(
             \.next, "next", Text().optional,
             "Pass this as `after`, also if this page is empty. Absent on the last page. Begin each poll without it."),
+        Member(
+            \.unverified, "unverified", List(Text()).optional,
+            "The IDs that this page leaves out, because the signer can't confirm them with the enclave and a node."),
         Member(\.scans, "scans", List(Nested<ReportedScan>()), "How far each chain has been read."),
     ]
 

@@ -94,6 +94,7 @@ struct SignerCommand: ToolCommand {
             valueName: "amount"))
     var lowBalance: [String] = []
 
+    @OptionGroup var deposits: DepositWatchOptions
     @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
 
@@ -154,6 +155,7 @@ struct SignerCommand: ToolCommand {
         guard lowBalance.isEmpty || !options.chains.isEmpty else {
             throw CommandFailure.misuse("--low-balance requires --node.")
         }
+        try deposits.apply(to: &options, in: session)
         options.result = result
         options.wait = .seconds(wait)
         return options

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import ChainTransfers
+import DepositBook
+import Intent
+import NodeAccess
+import PaymentJournal
+import SignerAPI
+import Synchronization
+import TextFormats
+import Timing
+
+/// Compares one chain's holdings with their balances, and fetches what an ``Explanation`` asks for.
+///
+/// Each holding gets a few calls at a time, and a commit of its own, so none waits for another's history.
+final class HoldingChecks: Sendable {
+    typealias Round = DepositChain.Round
+
+    /// A holding that couldn't be compared.
+    struct Failure: Sendable {
+        let holding: TokenHolding
+        let error: SignerError
+
+        var sentence: String { "The deposits of \(holding.address) can't be checked. \(error.sentence)" }
+    }
+
+    /// An explanation that isn't finished. The journal has its holding as due, so losing it only repeats its calls.
+    private struct Walk: Sendable {
+        var explanation: Explanation
+        let term: Term
+        /// Whether the book adds up without it. Any other explanation replaces it.
+        let isOptional: Bool
+        /// Which of the chain's nodes it reads.
+        var node: Int
+        /// The earliest is continued next; nil until the next round, after a failure.
+        var turn: Int?
+    }
+
+    private static let width = 4
+    private static let stepsInTurn = 4
+    private static let mostWalks = 1000
+    private static let mostTimes = 50
+
+    private let chain: DepositChain
+    private let walks = Mutex<[TokenHolding: Walk]>([:])
+    private let commits = Atomic(0)
+
+    init(of chain: DepositChain) { self.chain = chain }
+
+    private var context: ChainContext { chain.paying.context }
+
+    /// Changes whenever a holding may have got or lost its money.
+    var commitCount: Int { commits.load(ordering: .relaxed) }
+    var hasWalks: Bool { walks.withLock { $0.values.contains { $0.turn != nil } } }
+
+    func isWalking(_ holding: TokenHolding) -> Bool { walks.withLock { $0[holding]?.isOptional == false } }
+
+    func begin(_ round: Round) {
+        walks.withLock { walks in
+            walks = walks.filter { $1.term == round.watch.term && round.rules.token(at: $0.token.bytes) != nil }
+            for (holding, walk) in walks where walk.turn == nil { walks[holding]?.turn = 0 }
+        }
+    }
+
+    /// Makes holdings due in the journal, so that nothing is lost if the signer ends before it has explained them.
+    ///
+    /// - Parameter events: what a round has seen of each, if anything.
+    func makeDue(_ events: [TokenHolding: [HoldingTransfer]], in round: Round) async throws {
+        let now = context.clock.now.milliseconds
+        for page in Array(events).pages(of: 100) {
+            try await context.journal.write(in: round.watch.term) { records in
+                for (holding, transfers) in page {
+                    try records.changeStatus(of: holding) { book in
+                        if transfers.isEmpty { book.requestCheck(now: now) } else { book.notice(transfers, now: now) }
+                    }
+                }
+            }
+            commits.add(1, ordering: .relaxed)
+        }
+    }
+
+    // MARK: Comparing
+
+    /// Reads the balances, and begins to explain those that differ from their books.
+    ///
+    /// - Parameter events: what rounds have seen of some of them.
+    func compare(
+        _ holdings: [TokenHolding], events: [TokenHolding: [HoldingTransfer]] = [:], depth: Explanation.Depth = .usual,
+        in round: Round
+    ) async throws -> [Failure] {
+        let balances = await round.source.balances(of: holdings, at: round.final.number)
+        let empty = depth == .full ? [] : try await emptyBooks(among: holdings)
+        let open = zip(holdings, balances).filter { !empty.contains($0) || (try? $1.get())?.amount != .zero }
+        let failures = await open.concurrentMap(width: Self.width) { [self] holding, balance -> Failure? in
+            do {
+                try await compare(holding, with: balance.required(), events[holding] ?? [], depth: depth, in: round)
+                return nil
+            } catch {
+                return Failure(holding: holding, error: SignerError(error))
+            }
+        }
+        return failures.compactMap(\.self)
+    }
+
+    /// Most holdings have no money, and cost no query of their own.
+    private func emptyBooks(among holdings: [TokenHolding]) async throws -> Set<TokenHolding> {
+        try await context.journal.read { records in
+            var empty: Set<TokenHolding> = []
+            for (token, own) in Dictionary(grouping: holdings, by: \.token) {
+                let statuses = try records.statuses(of: own.map(\.address.bytes), token: token, on: own[0].chain)
+                for holding in own {
+                    let status = statuses[holding.address.bytes] ?? HoldingStatus()
+                    if !status.holdsMoney, status.dueAt == nil { empty.insert(holding) }
+                }
+            }
+            return empty
+        }
+    }
+
+    private func compare(
+        _ holding: TokenHolding, with balance: BlockBalance, _ events: [HoldingTransfer], depth: Explanation.Depth,
+        in round: Round
+    ) async throws {
+        guard !isWalking(holding), let token = round.rules.token(at: holding.token.bytes) else { return }
+        let terms = BookTerms(minimum: token.minimum, since: chain.wallets.options.since.milliseconds)
+        let (stored, owner) = try await context.journal.read {
+            (try $0.book(of: holding), try $0.wallets(on: holding.chain.network, at: [holding.address.bytes]).first)
+        }
+        let wallet = round.watch.wallet(String(decoding: owner?.data ?? [], as: UTF8.self))
+        let sweeps = try await chain.paying.sweeps(of: holding, wallet: wallet, readAfter: round.began)
+        func explain(_ book: HoldingBook, _ depth: Explanation.Depth) async throws -> HoldingBook {
+            let explanation = Explanation(
+                of: book, balance: balance, round: events, sweeps: sweeps, terms: terms, depth: depth)
+            let walk = Walk(
+                explanation: explanation, term: round.watch.term, isOptional: depth == .full,
+                node: book.status.trouble?.failures ?? 0)
+            return try await advance(walk, of: holding, in: round)
+        }
+        var book = stored
+        if !book.agrees(with: balance, sweeps: sweeps, terms: terms) {
+            book = try await explain(book, depth == .full ? .usual : depth)
+        }
+        if depth == .full, !isWalking(holding), book.status.holdsMoney { _ = try await explain(book, .full) }
+    }
+
+    // MARK: Reading history
+
+    /// Gives a turn to the walks that have waited longest, or only to this holding's.
+    func continueWalks(of only: TokenHolding? = nil, in round: Round) async -> [Failure] {
+        let ready = walks.withLock { $0.filter { $1.turn != nil && (only ?? $0) == $0 } }
+        let next = ready.sorted { $0.value.turn ?? 0 < $1.value.turn ?? 0 }.prefix(Self.width)
+        let failures = await next.concurrentMap { [self] holding, walk -> Failure? in
+            do {
+                _ = try await advance(walk, of: holding, in: round)
+                return nil
+            } catch {
+                return Failure(holding: holding, error: SignerError(error))
+            }
+        }
+        return failures.compactMap(\.self)
+    }
+
+    /// Takes a few steps, and stores the result, finished or not.
+    private func advance(_ begun: Walk, of holding: TokenHolding, in round: Round) async throws -> HoldingBook {
+        var walk = begun
+        walk.turn = nil
+        var failure: SignerError?
+        do {
+            for _ in 0..<Self.stepsInTurn {
+                try await step(&walk.explanation, of: holding, from: round.source.node(walk.node))
+            }
+        } catch {
+            failure = error
+            walk.node += 1
+        }
+        let (explanation, now) = (walk.explanation, context.clock.now)
+        defer {
+            walks.withLock { [walk] walks in
+                let isKept = explanation.step != .finished && (walks[holding] != nil || walks.count < Self.mostWalks)
+                walks[holding] = isKept ? walk : nil
+            }
+        }
+        let book = try await context.journal.write(in: walk.term) { try $0.apply(explanation, to: holding, at: now) }
+        let turn = commits.add(1, ordering: .relaxed).newValue
+        if let failure { throw failure }
+        walk.turn = turn
+        return book
+    }
+
+    private func step(
+        _ explanation: inout Explanation, of holding: TokenHolding, from source: any TransferSource
+    ) async throws(SignerError) {
+        switch explanation.step {
+        case .finished: return
+        case .history(let last, let first, let cursor):
+            let reading = await source.history(of: holding, through: last, after: first, cursor: cursor)
+            if case .failure(.pruned) = reading { return explanation.endHistory() }
+            explanation.add(try reading.required())
+        case .times(let blocks):
+            let times = await source.times(of: Array(blocks.prefix(Self.mostTimes)))
+            guard !times.isEmpty else {
+                throw SignerError(.nodeUnavailable, "The node doesn't return the block of a deposit.")
+            }
+            explanation.add(times: times)
+        }
+    }
+}
