@@ -41,7 +41,7 @@ enum UnreadOptions {
         case .upcheck, .healthcheck, .ready, .metrics, .openAPI:
             // These decide nothing.
             return
-        case .list, .events, .sweepProgress, .deposit(.address), .deposit(.list):
+        case .list, .events, .sweepProgress, .deposit(.address), .deposit(.list), .deposit(.proofs):
             // These read their own queries.
             return
         case .show, .balances, .budgets, .publicKeys, .deposit(.show), .deposit(.status):
