@@ -34,7 +34,8 @@ package struct StoredWallet: Equatable, Sendable {
     /// It follows from the seed data, so the proof covers it.
     package var number: Int64? { Self.number(in: data) }
 
-    fileprivate static func number(in data: [UInt8]) -> Int64? {
+    /// nil unless the seed data is a customer's number.
+    package static func number(in data: [UInt8]) -> Int64? {
         CustomerNumber.of(seedData: String(decoding: data, as: UTF8.self))
     }
 }
