@@ -39,17 +39,20 @@ extension RemoteSigner: DepositService {
 extension DepositService {
     /// Follows the pages until it has the selection's `limit`, which can be more than a page's.
     ///
-    /// - Returns: also whether more may follow.
-    package func allDeposits(_ selection: DepositSelection) async throws -> (found: [ReportedDeposit], hasMore: Bool) {
-        var (found, page) = ([ReportedDeposit](), selection)
-        while found.count < selection.limit {
-            page.limit = min(selection.limit - Int64(found.count), DepositSelection.limits.upperBound)
+    /// - Returns: also the IDs of those that the signer has left out. They count toward the limit.
+    package func allDeposits(
+        _ selection: DepositSelection
+    ) async throws -> (found: [ReportedDeposit], unverified: [String]) {
+        var (found, unverified, page) = ([ReportedDeposit](), [String](), selection)
+        while case let room = selection.limit - Int64(found.count + unverified.count), room > 0 {
+            page.limit = min(room, DepositSelection.limits.upperBound)
             let listed = try await deposits(page)
             found += listed.deposits
-            guard let next = listed.next else { return (found, false) }
+            unverified += listed.unverified ?? []
+            guard let next = listed.next else { break }
             guard let cursor = DepositCursor(next), cursor != page.after else { throw CommandFailure.unexpectedAnswer }
             page.after = cursor
         }
-        return (found, true)
+        return (found, unverified)
     }
 }

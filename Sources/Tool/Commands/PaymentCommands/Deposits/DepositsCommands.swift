@@ -48,7 +48,7 @@ struct DepositsListCommand: LongCommand {
     @Option(help: ArgumentHelp("List at most this many, up to \(limits.upperBound).", valueName: "count"))
     var limit = 100
 
-    @Flag(help: "Print one JSON object: deposits, has_more, watch.")
+    @Flag(help: "Print one JSON object: deposits, unverified, has_more, watch.")
     var json = false
 
     @OptionGroup var signer: SignerURLOptions
@@ -66,37 +66,59 @@ struct DepositsListCommand: LongCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (found, status) = try await signer.withDeposits(in: session) { service in
+        let (listing, status) = try await signer.withDeposits(in: session) { service in
             (try await read(from: service), try await service.status())
         }
-        let (deposits, hasMore) = (found.prefix(limit), found.count > limit)
-        guard !json else {
+        let (deposits, hasMore) = (listing.found.prefix(limit), listing.count > limit)
+        if json {
             let object = JSONValue.fields([
-                "deposits": .array(deposits.map(\.json)), "has_more": .bool(hasMore), "watch": status.json,
+                "deposits": .array(deposits.map(\.json)),
+                "unverified": .array(listing.unverified.map(JSONValue.string)),
+                "has_more": .bool(hasMore), "watch": status.json,
             ])
             try session.output.json(object.line)
-            return .done
+        } else {
+            let table = deposits.isEmpty ? [] : ([ReportedDeposit.headings] + deposits.map(\.cells)).inColumns + [""]
+            let none = listing.count == 0 && listing.refusal == nil ? ["No matching deposits.", ""] : []
+            try session.output.lines(table + none + status.page(options: signer.repeated))
+            if hasMore { session.output.remark("There are more deposits. Raise --limit, or add --only or --number.") }
         }
-        let table = [ReportedDeposit.headings] + deposits.map(\.cells)
-        let list = deposits.isEmpty ? ["No matching deposits."] : table.inColumns
-        try session.output.lines(list + [""] + status.page(options: signer.repeated))
-        if hasMore { session.output.remark("There are more deposits. Raise --limit, or add --only or --number.") }
-        return .done
+        if let id = listing.unverified.first {
+            session.output.remark(
+                "The list leaves out \(RowSummary.count(listing.unverified.count, "deposit")) that the signer can't "
+                    + "verify now. To see why, run: renclave deposits show\(signer.repeated) \(id)")
+        }
+        guard let refusal = listing.refusal else { return .done }
+        throw CommandFailure.failed("The list is incomplete. \(refusal.sentence)", hint: refusal.fields.hint)
+    }
+
+    private struct Listing {
+        var found: [ReportedDeposit] = []
+        var unverified: [String] = []
+        /// What has ended it early. People need the status most while a node is down.
+        var refusal: SignerRefusal?
+
+        var count: Int { found.count + unverified.count }
     }
 
     /// One more than the limit, if there are more.
-    private func read(from service: any DepositService) async throws -> [ReportedDeposit] {
-        var found: [ReportedDeposit] = []
-        for state in only.map({ [$0] }) ?? Self.order where found.count <= limit {
-            let selection = DepositSelection(
-                state: state, number: number, transaction: transaction.flatMap(ChainName.transactionID(in:)),
-                limit: Int64(limit + 1 - found.count))
-            let listed = try await service.allDeposits(selection).found
-            // A deposit's state can change between two calls.
-            let ids = Set(listed.map(\.id))
-            found = found.filter { !ids.contains($0.id) } + listed
+    private func read(from service: any DepositService) async throws -> Listing {
+        var listing = Listing()
+        do {
+            for state in only.map({ [$0] }) ?? Self.order where listing.count <= limit {
+                let selection = DepositSelection(
+                    state: state, number: number, transaction: transaction.flatMap(ChainName.transactionID(in:)),
+                    limit: Int64(limit + 1 - listing.count))
+                let (found, unverified) = try await service.allDeposits(selection)
+                // A deposit's state can change between two calls.
+                let ids = Set(found.map(\.id))
+                listing.found = listing.found.filter { !ids.contains($0.id) } + found
+                listing.unverified += unverified
+            }
+        } catch let refusal as SignerRefusal where refusal.reason == SignerError.Cause.depositUnverified.rawValue {
+            listing.refusal = refusal
         }
-        return found
+        return listing
     }
 }
 
