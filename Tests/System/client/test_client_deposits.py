@@ -40,6 +40,21 @@ def test_a_page_that_fails_ends_the_list_with_an_error(typescript, scripted, res
     assert typescript.run(LIST, url=scripted(*pages).url) == [[DEPOSIT], kind.__name__]
 
 
+def test_unverified_deposits_end_any_list_but_the_queue_with_their_ids_after_all_others(typescript, scripted):
+    pages = (200, {"deposits": [], "next": "1-a", "unverified": ["dep_0"]}), (200, {"deposits": [DEPOSIT]})
+    assert len([*client.Signer(scripted(*pages).url).deposits(state="received", highest=42)]) == 1
+    assert typescript.run(LIST, url=scripted(*pages).url) == [[DEPOSIT], None]
+    swept = client.Signer(scripted(*pages).url).deposits(state="swept")
+    assert next(swept).id == "dep_1"
+    with pytest.raises(client.DepositUnverified) as raised:
+        next(swept)
+    first, error = typescript.run("""
+        const swept = signer.deposits({ state: "swept" });
+        return [(await swept.next()).value, await failure(() => swept.next())];""", url=scripted(*pages).url)
+    assert (first, error["name"], error["ids"], raised.value.ids) == (
+        DEPOSIT, "DepositUnverified", ["dep_0"], ["dep_0"])
+
+
 def test_a_number_or_an_id_of_another_type_is_never_sent(typescript, scripted):
     server = scripted((200, DEPOSIT))
     calls = [*(("watched_address", "watchedAddress", each) for each in ("042", 4.2, True, None)),

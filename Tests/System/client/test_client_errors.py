@@ -26,7 +26,7 @@ def raw_values(enumeration, folder):
 
 
 def test_every_reason_of_the_api_and_the_signer_has_exactly_one_exception():
-    reasons = raw_values("Reason", "") + raw_values("Cause", "Payments")
+    reasons = raw_values("Reason", "") + raw_values("Cause", "Payments/SignerAPI")
     assert collections.Counter(reason for kind in EXCEPTIONS for reason in kind.reasons) == dict.fromkeys(reasons, 1)
     assert all(reason in type(refusal({"reason": reason})).reasons for reason in reasons)
 

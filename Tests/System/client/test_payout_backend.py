@@ -5,6 +5,7 @@
 import re
 import subprocess
 
+from client_trial import DEPOSIT
 from company import marked_commands
 from instances import ENVIRONMENT, LONG_PATIENCE, find_executables
 from node_project import compiled_example, copy_example
@@ -32,3 +33,15 @@ def test_the_readme_takes_a_deposit_and_pays_a_withdrawal(once, folder):
         {withdraw}
         curl $url/customers/customer-ann""", PATH=ENVIRONMENT["PATH"])
     assert '"number":1,"data":"1"' in printed and '"balances":{"USDC":"75"}' in printed
+
+
+def test_a_restored_example_books_what_is_verified_and_names_the_unbooked_rest(once, folder, scripted):
+    credited, swept = {"deposits": [], "unverified": ["dep_0"]}, {"deposits": [DEPOSIT], "unverified": ["dep_1"]}
+    signer = scripted(*((200, page) for page in ({"deposits": []}, credited, swept)))
+    (folder / "webhook.secret").touch()
+    environment = {"PATH": ENVIRONMENT["PATH"], "PORT": "0", "RENCLAVE_SIGNER": signer.url}
+    with subprocess.Popen(["timeout", str(LONG_PATIENCE), "node", compiled_example(once)], cwd=folder, env=environment,
+                          stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as backend:
+        line = backend.stderr.readline()
+        backend.terminate()
+    assert line.endswith("unbooked deposits: dep_0.\n") and (folder / "data/dep_1.json").exists()

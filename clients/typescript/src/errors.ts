@@ -199,6 +199,8 @@ export class DepositUnverified extends RenclaveError {
   override readonly name = "DepositUnverified";
   override readonly nextStep =
     "Do not book the deposit or show the address. Retry, and contact the operator if the problem persists.";
+  /** The deposits that a list has left out, if it has yielded all others. Otherwise it's empty. */
+  readonly ids: readonly string[] = Array.isArray(this.details.unverified) ? this.details.unverified : [];
 }
 
 /** It may be paid. This isn't an `Unavailable`, so that code which gives up on that doesn't pay elsewhere. */

@@ -32,6 +32,7 @@ interface DepositPage {
   deposits: Deposit[];
   /** Only the last page has none. An earlier one can be empty. */
   next?: string;
+  unverified?: string[];
 }
 
 const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
@@ -221,17 +222,27 @@ export class Signer {
     return (await this.#connection.call<{ highest: number }>("deposit_watch", { expect: "highest" })).highest;
   }
 
-  /** Yield all matching deposits, oldest first, a page at a time. You can credit or hold them as they come. */
+  /**
+   * Yield all matching deposits, oldest first, a page at a time. You can credit or hold them as they come.
+   *
+   * A deposit that the signer can't verify is left out. If it is "received", a later call offers it. Any other list
+   * ends with `DepositUnverified`.
+   */
   async *deposits(filter: DepositFilter = {}): AsyncGenerator<Deposit, void, undefined> {
     requireKnown(filter, "deposits", ["state", "highest", "number", "transactionId"]);
     const { state, highest, number, transactionId } = filter;
+    const unverified: string[] = [];
     let after: string | undefined;
     do {
       const query = { state, highest, number, transaction_id: transactionId, after };
       const page: DepositPage = await this.#connection.call("deposits", { query, expect: "deposits" });
       yield* page.deposits;
+      unverified.push(...(page.unverified ?? []));
       after = page.next;
     } while (after);
+    if (unverified.length === 0 || state === "received") return;
+    const error = `The list lacks deposits that the signer can't verify: ${unverified.length}.`;
+    throw refusal({ error, reason: "deposit_unverified", unverified });
   }
 
   /** The deposit with this ID, in any state. */

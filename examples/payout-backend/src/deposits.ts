@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import { setTimeout } from "node:timers/promises";
-import type { Signer } from "renclave-client";
+import { DepositUnverified, type Signer } from "renclave-client";
 import type { Store } from "./store.js";
 
 /** Books deposits. The signer offers each one until it's credited, so there is no cursor to store or lose. */
@@ -36,10 +36,18 @@ export class DepositPoller {
 
   /** The store may be a backup, which lacks deposits that were credited since. So this runs after every start. */
   async #reread(): Promise<void> {
+    const missing: string[] = [];
     // In this order, a deposit that is swept meanwhile is still in the second list.
     for (const state of ["credited", "swept"] as const) {
-      for await (const deposit of this.signer.deposits({ state })) this.store.book(deposit);
+      try {
+        for await (const deposit of this.signer.deposits({ state })) this.store.book(deposit);
+      } catch (error) {
+        if (!(error instanceof DepositUnverified) || error.ids.length === 0) throw error;
+        // Nodes prune old transactions. That matters only for a deposit that isn't booked.
+        for (const id of error.ids) if (!this.store.deposits.get(id)) missing.push(id);
+      }
     }
+    if (missing.length > 0) throw new Error(`The signer can't verify these unbooked deposits: ${missing.join(", ")}.`);
     this.#hasReread = true;
   }
 }

@@ -3,7 +3,7 @@
 """What the calls about deposits return."""
 
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal, Self
 
 from .results import Result
@@ -54,6 +54,7 @@ class DepositPage(Result):
     deposits: list[Mapping[str, Any]]
     next: str | None = None
     """Only the last page has none. An earlier one can be empty."""
+    unverified: Sequence[str] = ()
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -207,10 +207,17 @@ class DepositConflict(RenclaveError):
 
 
 class DepositUnverified(RenclaveError):
-    """The enclave's proof or the node doesn't confirm an address or a deposit in the journal."""
+    """The enclave's proof or the node doesn't confirm an address or a deposit in the journal.
+
+    `ids` are the deposits that a list has left out, if it has yielded all others. Otherwise it is empty.
+    """
 
     next_step = "Do not book the deposit or show the address. Retry, and contact the operator if the problem persists."
     reasons = ("deposit_unverified",)
+
+    def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
+        super().__init__(message, details)
+        self.ids: list[str] = self.details.get("unverified", [])
 
 
 class OutcomeUnknown(RenclaveError):

@@ -254,14 +254,21 @@ class Signer:
 
         The state "received" requires `highest`: the highest customer number that you have given out, or 0. The signer
         watches every address up to it. A program that doesn't give out the numbers passes "unknown".
+
+        A deposit that the signer can't verify is left out. If it is "received", a later call offers it. Any other list
+        ends with `DepositUnverified`.
         """
-        after = None
+        after, unverified = None, []
         while True:
             page = DepositPage.read(self._connection.call(with_query(
                 "deposits", state=state, highest=highest, number=number, transaction_id=transaction_id, after=after)))
             yield from map(Deposit.read, page.deposits)
+            unverified += [*page.unverified]
             if (after := page.next) is None:
-                return
+                break
+        if unverified and state != "received":
+            raise refusal({"error": f"The list lacks deposits that the signer can't verify: {len(unverified)}.",
+                           "reason": "deposit_unverified", "unverified": unverified})
 
     def deposit(self, id: str) -> Deposit:
         """The deposit with this ID, in any state."""
