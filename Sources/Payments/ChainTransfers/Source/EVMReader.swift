@@ -82,10 +82,10 @@ final class EVMReader: EventReader {
     func receipt(of transaction: [UInt8]) async throws -> (block: BlockMark, logs: [JSONNode])? {
         guard let receipt = try await queries.receipt(of: "0x" + Hex.encode(transaction)) else { return nil }
         guard try receipt.required("transactionHash").hex() == transaction else { throw ChainReader.Failure.unreadable }
-        guard let number = try receipt["blockNumber"]?.whole() else { throw Unread.lagging }
+        guard let number = try receipt["blockNumber"]?.whole() else { throw ReadFailure.lagging }
         let block = try await self.block(number)
         // A node can keep a receipt from before a reorg.
-        guard try receipt.required("blockHash").hex() == block.hash else { throw Unread.lagging }
+        guard try receipt.required("blockHash").hex() == block.hash else { throw ReadFailure.lagging }
         let succeeded = try receipt.required("status").whole() == 1
         return (BlockMark(number: number, time: block.time), succeeded ? try receipt.required("logs").list() : [])
     }
@@ -106,7 +106,9 @@ final class EVMReader: EventReader {
         var amounts = await holdings.readings { try await self.balance(of: $0, at: .quantity(block)) }
         let stateless = holdings.indices.filter { amounts[$0].unread?.failure?.lacksState == true }
         if !stateless.isEmpty {
-            let undone = await Unread.catching { try await self.undoing(to: block, stateless.map { holdings[$0] }) }
+            let undone = await ReadFailure.catching {
+                try await self.undoing(to: block, stateless.map { holdings[$0] })
+            }
             for (turn, place) in stateless.enumerated() { amounts[place] = undone.flatMap { $0[turn] } }
         }
         return amounts.map { reading in reading.map { BlockBalance(block: block, amount: $0) } }
@@ -115,11 +117,11 @@ final class EVMReader: EventReader {
     /// geth keeps 128 states, which don't reach a rollup's final block. So this undoes the events after that block.
     private func undoing(to block: Int64, _ holdings: [TokenHolding]) async throws -> [ChainReading<Amount>] {
         let top = try await head()
-        guard top.number >= block else { throw Unread.lagging }
+        guard top.number >= block else { throw ReadFailure.lagging }
         let newest = await holdings.readings { try await self.balance(of: $0, at: .quantity(top.number)) }
         let later = try await moves(of: holdings, after: block, through: top.number, reaching: top.number)
         // After a reorg, the balances and the events may be from different blocks.
-        guard try await self.block(top.number).hash == top.hash else { throw Unread.lagging }
+        guard try await self.block(top.number).hash == top.hash else { throw ReadFailure.lagging }
         return zip(newest, later).map { amount, moves -> ChainReading<Amount> in
             amount.flatMap { newest in moves.flatMap { Self.balance(before: $0, leaving: newest) } }
         }

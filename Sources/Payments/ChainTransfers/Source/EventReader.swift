@@ -60,7 +60,7 @@ extension EventReader {
     ) async throws -> TransferScan {
         let earlier = memory.scanned.withLock { $0.take() }
         let continues = earlier == blocks.lowerBound - 1 && blocks.count <= Self.longestRound
-        if !continues, try await !hasHistory(in: blocks) { throw Unread.pruned }
+        if !continues, try await !hasHistory(in: blocks) { throw ReadFailure.pruned }
         let (contracts, last) = (tokens.map(\.bytes), blocks.upperBound)
         let all =
             queries(contracts, recipients.groups, [.incoming], reaching: last)
@@ -119,7 +119,9 @@ extension EventReader {
         }
         let found = try memory.rounds.transfers(in: page, for: query)
         let sample = max(page.blocks.lowerBound, last - Self.sampledBlocks + 1)...last
-        if found.isEmpty, last > 0, try await !hasHistory(in: max(1, sample.lowerBound)...last) { throw Unread.pruned }
+        if found.isEmpty, last > 0, try await !hasHistory(in: max(1, sample.lowerBound)...last) {
+            throw ReadFailure.pruned
+        }
         return HistoryPage(transfers: found, after: page.blocks.lowerBound - 1, cursor: size.text)
     }
 
@@ -128,7 +130,7 @@ extension EventReader {
     ) async throws -> [HoldingTransfer] {
         guard transaction.count == 32, block >= 0 else { return [] }
         guard let receipt = try await receipt(of: transaction) else {
-            guard try await hasHistory(in: block...block) else { throw Unread.pruned }
+            guard try await hasHistory(in: block...block) else { throw ReadFailure.pruned }
             return []
         }
         var found: [HoldingTransfer] = []

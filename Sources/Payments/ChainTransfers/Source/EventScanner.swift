@@ -75,7 +75,7 @@ final class EventScanner: Sendable {
                 scan.transfers += try transfers(in: page, for: query)
                 scan.through = page.blocks.upperBound
             } catch let failure as ChainReader.Failure where !failure.isRateLimit && !failure.isLag {
-                guard failure.code != EventQuery.prunedCode else { throw Unread.pruned }
+                guard failure.code != EventQuery.prunedCode else { throw ReadFailure.pruned }
                 size = before
                 try await divide(query, in: rest.lowerBound, after: failure, into: &scan)
                 scan.through = rest.lowerBound
@@ -116,9 +116,9 @@ final class EventScanner: Sendable {
         do {
             _ = try await ChainReader.Failure.retrying { try await least.page(of: block...block, addresses: 1) }
         } catch let failure as ChainReader.Failure {
-            guard failure.code != EventQuery.prunedCode else { throw Unread.pruned }
-            guard failure.lacksState else { throw Unread(failure) }
-            throw last - block > longestLag ? Unread.pruned : Unread.lagging
+            guard failure.code != EventQuery.prunedCode else { throw ReadFailure.pruned }
+            guard failure.lacksState else { throw ReadFailure(failure) }
+            throw last - block > longestLag ? ReadFailure.pruned : ReadFailure.lagging
         }
     }
 

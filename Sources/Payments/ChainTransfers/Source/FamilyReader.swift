@@ -31,10 +31,10 @@ protocol FamilyReader: Sendable {
 /// How many calls one reader has under way. Payments share the node.
 let readingWidth = 8
 
-extension Unread {
+extension ReadFailure {
     /// Only a reader can tell that something is pruned, because a backend that lags uses the same words.
     init(_ error: any Error) {
-        if let unread = error as? Unread {
+        if let unread = error as? ReadFailure {
             self = unread
         } else if let failure = error as? ChainReader.Failure {
             self = failure.isLag ? .lagging : .failed(failure)
@@ -52,7 +52,7 @@ extension Unread {
 
     /// Runs the work, and keeps its error.
     static func catching<Value: Sendable>(_ work: () async throws -> Value) async -> ChainReading<Value> {
-        do { return .success(try await work()) } catch { return .failure(Unread(error)) }
+        do { return .success(try await work()) } catch { return .failure(ReadFailure(error)) }
     }
 }
 
@@ -64,7 +64,7 @@ extension Array where Element: Sendable {
         var all: [ChainReading<Value>] = []
         while all.count < count {
             let wave = await self[all.count...].prefix(readingWidth).concurrentMap { element in
-                await Unread.catching { try await read(element) }
+                await ReadFailure.catching { try await read(element) }
             }
             all += wave
             if let last = wave.last, wave.allSatisfy({ $0.unread?.concernsNode == true }) {
@@ -75,8 +75,8 @@ extension Array where Element: Sendable {
     }
 }
 
-extension Result where Failure == Unread {
-    var unread: Unread? {
+extension Result where Failure == ReadFailure {
+    var unread: ReadFailure? {
         if case .failure(let unread) = self { unread } else { nil }
     }
 }

@@ -29,19 +29,19 @@ package struct NodeSource: TransferSource {
         /// Some nodes answer for blocks that they don't have yet, as if those were empty.
         func require(_ block: Int64) async throws {
             guard reached.withLock({ $0 < block }), try await finalBlock().number < block else { return }
-            throw Unread.lagging
+            throw ReadFailure.lagging
         }
 
         func read<Value: Sendable>(
             reaching block: Int64, _ work: (Place) async throws -> Value
         ) async -> ChainReading<Value> {
-            await Unread.catching { () async throws -> Value in
+            await ReadFailure.catching { () async throws -> Value in
                 try await require(block)
                 do {
                     return try await work(self)
-                } catch Unread.pruned {
+                } catch ReadFailure.pruned {
                     // A node that has fallen back lacks blocks too.
-                    throw try await finalBlock().number < block ? Unread.lagging : Unread.pruned
+                    throw try await finalBlock().number < block ? ReadFailure.lagging : ReadFailure.pruned
                 }
             }
         }
@@ -144,7 +144,7 @@ package struct NodeSource: TransferSource {
                 guard block.number == number else { throw ChainReader.Failure.unreadable }
                 return block
             } catch let failure as ChainReader.Failure where failure.lacksState {
-                throw Unread.pruned
+                throw ReadFailure.pruned
             }
         }
     }

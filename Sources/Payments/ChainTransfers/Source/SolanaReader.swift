@@ -34,7 +34,7 @@ final class SolanaReader: FamilyReader {
         do {
             return try await FinalBlock(number: number, hash: [], time: queries.time(ofBlockIn: number))
         } catch let failure as ChainReader.Failure where failure.code == Self.prunedCode {
-            throw Unread.pruned
+            throw ReadFailure.pruned
         }
     }
 
@@ -76,10 +76,10 @@ final class SolanaReader: FamilyReader {
         var keys: [ChainReading<String>] = []
         for holding in holdings {
             if mints[holding.token] == nil {
-                mints[holding.token] = await Unread.catching { try await program(of: holding.token) }
+                mints[holding.token] = await ReadFailure.catching { try await program(of: holding.token) }
             }
             guard let program = mints[holding.token] else { continue }
-            keys.append(await Unread.catching { try key(of: holding, under: program.get()) })
+            keys.append(await ReadFailure.catching { try key(of: holding, under: program.get()) })
         }
         let known = keys.compactMap { try? $0.get() }
         var accounts = known.isEmpty ? [] : try await queries.accounts(known, reaching: block)[...]
@@ -129,7 +129,7 @@ final class SolanaReader: FamilyReader {
         guard transaction.count == 64, block >= 0 else { return [] }
         let entry = SolanaQueries.Entry(id: Base58.usual.encode(transaction), slot: block)
         guard let response = try await queries.findTransaction(entry) else {
-            guard try await queries.firstAvailableSlot() <= block else { throw Unread.pruned }
+            guard try await queries.firstAvailableSlot() <= block else { throw ReadFailure.pruned }
             return []
         }
         let key = try await key(of: holding)

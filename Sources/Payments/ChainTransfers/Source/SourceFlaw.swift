@@ -47,15 +47,15 @@ extension FamilyReader {
         do {
             block = try await finalBlock()
         } catch {
-            let unread = Unread(error)
+            let unread = ReadFailure(error)
             return SourceFlaw(
                 sentence: "The node's final block can't be read. \(unread.unquoted)",
                 cure: "See docs/operating/nodes.md.", isOutage: unread.isPassing || unread.concernsNode)
         }
         for trial in trials(of: tokens, at: block.number) {
-            guard let unread = await Unread.catching(trial.run).unread else { continue }
+            guard let unread = await ReadFailure.catching(trial.run).unread else { continue }
             // A proxy reports a port that is closed like a node that is down, so the node is asked once more.
-            let isDown = await Unread.catching { try await finalBlock() }.unread != nil
+            let isDown = await ReadFailure.catching { try await finalBlock() }.unread != nil
             let isOutage = unread.isPassing || isDown
             return SourceFlaw(
                 sentence: "Watching deposits requires \(trial.method). \(unread.unquoted)",
@@ -65,7 +65,7 @@ extension FamilyReader {
     }
 }
 
-extension Unread {
+extension ReadFailure {
     fileprivate var isPassing: Bool {
         switch self {
         case .lagging: true

@@ -22,7 +22,7 @@ package struct FinalBlock: Equatable, Sendable {
 }
 
 /// Why a chain wasn't read.
-package enum Unread: Error {
+package enum ReadFailure: Error {
     /// The node has dropped those blocks for good.
     case pruned
     /// The node hasn't reached them yet.
@@ -40,7 +40,7 @@ package enum Unread: Error {
 }
 
 /// What a node has said, or why it hasn't.
-package typealias ChainReading<Value: Sendable> = Result<Value, Unread>
+package typealias ChainReading<Value: Sendable> = Result<Value, ReadFailure>
 
 /// The transfers in the first blocks of a range.
 package struct TransferScan: Sendable {

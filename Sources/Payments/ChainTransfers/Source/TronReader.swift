@@ -71,7 +71,7 @@ struct TronReader: EventReader {
         var found = try await candidates(of: holdings, at: block, readings: 1)
         let doubtful = holdings.indices.filter { (try? found[$0].get().first?.count) ?? 0 > 1 }
         if !doubtful.isEmpty {
-            let more = await Unread.catching {
+            let more = await ReadFailure.catching {
                 try await candidates(of: doubtful.map { holdings[$0] }, at: block, readings: 2)
             }
             for (turn, place) in doubtful.enumerated() {
@@ -100,7 +100,7 @@ struct TronReader: EventReader {
             of: holdings, after: max(0, min(block, blocks.lowerBound - TronReading.spread)),
             through: max(settled, TronReading.lastBlock(solid: blocks.upperBound, head: head)), reaching: settled)
         return holdings.indices.map { place -> ChainReading<[Candidates]> in
-            Result { () throws(Unread) -> [Candidates] in
+            Result { () throws(ReadFailure) -> [Candidates] in
                 let moves = try near[place].get()
                 var all: [Candidates] = []
                 for pass in passes {

@@ -96,7 +96,7 @@ final class DepositChain: Sendable {
     }
 }
 
-extension Result where Failure == ChainTransfers.Unread {
+extension Result where Failure == ReadFailure {
     func required() throws(SignerError) -> Success {
         try mapError { SignerError(.nodeUnavailable, $0.sentence) }.get()
     }

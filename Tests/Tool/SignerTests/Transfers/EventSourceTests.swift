@@ -8,7 +8,7 @@ import Testing
 
 @testable import ChainTransfers
 
-extension Result where Failure == Unread {
+extension Result where Failure == ReadFailure {
     /// The outcome in one word.
     fileprivate var word: String {
         switch self {

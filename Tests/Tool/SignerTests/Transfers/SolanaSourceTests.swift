@@ -131,6 +131,6 @@ struct SolanaSourceTests {
         #expect(found.amount == Amount(9) && found.counterparties == [node.address(7)] && found.time == 60_000)
         #expect(try await read(0, of: 7).get().isEmpty)
         #expect(try await read(1).get().isEmpty)
-        #expect(await read(1, near: 9).unread?.sentence == Unread.pruned.sentence)
+        #expect(await read(1, near: 9).unread?.sentence == ReadFailure.pruned.sentence)
     }
 }
