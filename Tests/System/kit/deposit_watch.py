@@ -105,6 +105,10 @@ class DepositWatch:
     def hold(self, name: str) -> dict:
         return self.signer.ask(f"deposits/{name}/hold", {})[1]
 
+    def status(self) -> dict:
+        """Of the first chain."""
+        return self.signer.ask("deposit_watch")[1]["chains"][0]
+
     # The chain and the time
 
     def pay(self, number: int, dollars: float) -> str:
@@ -113,6 +117,7 @@ class DepositWatch:
 
     def round(self, after: float = ROUND) -> None:
         """Make all blocks final, and let the signers read once. No other timer runs."""
+        self.time.idle()
         self.ledger.finalize()
         self.time.run("deposit-addresses")
         self.time.run("deposits", after)
