@@ -56,7 +56,10 @@ class DepositWatch:
 
     def another_signer(self) -> Signer:
         """With the same options. With PostgreSQL, it's a standby."""
-        return self.plain_signer(*self._arguments)
+        signer = self.plain_signer(*self._arguments)
+        if self.time.clocks:
+            self.time.idle()  # its first round
+        return signer
 
     def kill(self) -> None:
         self.signer.process.kill()
@@ -117,7 +120,6 @@ class DepositWatch:
 
     def round(self, after: float = ROUND) -> None:
         """Make all blocks final, and let the signers read once. No other timer runs."""
-        self.time.idle()
         self.ledger.finalize()
         self.time.run("deposit-addresses")
         self.time.run("deposits", after)
