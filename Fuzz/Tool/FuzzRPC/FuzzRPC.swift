@@ -10,6 +10,7 @@ import TextFormats
 @testable import Books
 @testable import ChainNaming
 @testable import ChainTransfers
+@testable import DepositBook
 @testable import NodeAccess
 @testable import PaymentEngine
 @testable import Signer
@@ -24,6 +25,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     readAsNodeReply(bytes)
     precondition(PageSize(String(decoding: bytes.prefix(100), as: UTF8.self)).blocks > 0, "a page has no blocks")
     readAsDepositQuery(Substring(String(decoding: bytes.prefix(1000), as: UTF8.self)))
+    readAsDepositRow(String(decoding: bytes, as: UTF8.self))
     if let node = try? JSONNode(parsing: bytes) {
         readAsSolanaOrTronReply(node)
         readAsHistory(node)
@@ -54,6 +56,16 @@ private func readAsDepositQuery(_ query: Substring) {
     _ = try? AddressSelection(parameter: String(query.prefix(8)), query: query.dropFirst(8), percentDecoded: { $0 })
     guard let cursor = (try? DepositSelection(query: query, percentDecoded: { $0 }))?.after else { return }
     precondition(DepositCursor(cursor.text) == cursor, "a cursor means another")
+}
+
+/// Someone may have written to the journal.
+private func readAsDepositRow(_ text: String) {
+    if let status = try? HoldingStatus(stored: text) {
+        precondition((try? HoldingStatus(stored: status.stored)) == status, "a status changes when it's stored")
+    }
+    if let position = try? ScanPosition(stored: text) {
+        precondition((try? ScanPosition(stored: position.stored)) == position, "a position changes when it's stored")
+    }
 }
 
 private func readAsNodeReply(_ bytes: [UInt8]) {
