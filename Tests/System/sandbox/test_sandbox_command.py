@@ -132,6 +132,7 @@ def test_a_busy_port_a_real_node_and_a_missing_or_broken_program_are_named(folde
     assert '"no-such-program"' in refusal(folder, "sandbox", "--", "no-such-program")
     assert "No sandbox" in refusal(folder, "sandbox", "fund", STRANGER, "1")
     assert "1 to 250000" in refusal(folder, "sandbox", "deposit", "250001", "1")
+    assert "6 decimals" in refusal(folder, "sandbox", "deposit", "42", "1,5")
     tool = tool_with_gateway(shared_folder / "broken", "echo 'This one is broken.'")
     assert "needs renclave-enclave-dev" in refusal(folder, "sandbox", tool=tool, PATH=str(folder))
     assert "This one is broken." in refusal(folder, "sandbox", tool=tool, PATH=str(tool.parent / "bin"))

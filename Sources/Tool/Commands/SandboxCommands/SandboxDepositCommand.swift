@@ -37,9 +37,12 @@ struct SandboxDepositCommand: SandboxOnlyCommand {
         guard AddressSelection.numbers.contains(number) else {
             throw ValidationError("The customer's number must be from 1 to \(AddressSelection.numbers.upperBound).")
         }
-        guard try TestMoney(amount).symbol == "USDC" else {
+        let money = try TestMoney(amount)
+        guard money.symbol == "USDC" else {
             throw ValidationError("Only USDC counts as a deposit. To send ETH, use renclave sandbox fund.")
         }
+        // The node would refuse it only after the signer has begun to watch the number.
+        if let refusal = SandboxNetwork.refusal(ofUSDC: money.quantity) { throw ValidationError(refusal) }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -83,7 +86,7 @@ extension FundingOutcome: ExpressibleByArgument {
     }
 }
 
-/// An amount as a user types it. The node checks the number.
+/// An amount as a user types it.
 struct TestMoney {
     let quantity: String
     let symbol: String

@@ -87,13 +87,33 @@ extension TestTransfer {
             throw invalid("The sandbox doesn't have this asset. Use USDC or ETH.")
         }
         guard asset == .usdc || outcome == .arrives else { throw invalid("Only USDC can have this outcome.") }
-        guard let amount = Amount(try arguments.required(2).string(), decimals: asset.decimals), amount != .zero else {
-            throw invalid("The amount must be a positive number such as 12.5, with at most \(asset.decimals) decimals.")
+        let amount = try asset.amount(funding: arguments.required(2).string())
+        self.init(asset: outcome == .fakeToken ? .fakeUSDC : asset, recipient: recipient, amount: amount)
+    }
+}
+
+extension TestAsset {
+    fileprivate func amount(funding text: String) throws(NodeError) -> Amount {
+        func invalid(_ message: String) -> NodeError { NodeError(message, code: .invalidParameters) }
+        guard let amount = Amount(text, decimals: decimals), amount != .zero else {
+            throw invalid("The amount must be a positive number such as 12.5, with at most \(decimals) decimals.")
         }
         let most = "\(Faucet.mostPerRequest)"
-        guard let limit = Amount(most, decimals: asset.decimals), amount <= limit else {
+        guard let limit = Amount(most, decimals: decimals), amount <= limit else {
             throw invalid("The amount is too large. Fund at most \(most.withThousands) \(symbol) at a time.")
         }
-        self.init(asset: outcome == .fakeToken ? .fakeUSDC : asset, recipient: recipient, amount: amount)
+        return amount
+    }
+}
+
+extension SandboxNetwork {
+    /// Why the node would refuse to send this many whole USDC; nil if it wouldn't.
+    package static func refusal(ofUSDC quantity: String) -> String? {
+        do {
+            _ = try TestAsset.usdc.amount(funding: quantity)
+            return nil
+        } catch {
+            return error.message
+        }
     }
 }
