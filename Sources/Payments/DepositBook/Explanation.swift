@@ -35,6 +35,8 @@ package struct Explanation: Sendable {
 
     /// The first attempt gives up after this many pages without a transfer, and each later one after twice as many.
     private static let firstEmptyPages = 32
+    /// A full explanation isn't repeated, so it goes as far as an attempt after this many failures.
+    private static let doublingsOfFull = 7
 
     let book: HoldingBook
     let balance: BlockBalance
@@ -85,6 +87,11 @@ package struct Explanation: Sendable {
         return undated.isEmpty ? .finished : .times(Set(undated.map(\.block)).sorted())
     }
 
+    /// Whether it has ended without adding up.
+    package var hasFailed: Bool {
+        if case .failed = result { true } else { false }
+    }
+
     /// The deposits that it has found and that the journal may have, although they aren't open.
     package var earlierIDs: [DepositID] {
         let open = Set(book.deposits.map(\.transaction))
@@ -103,12 +110,12 @@ package struct Explanation: Sendable {
         if page.transfers.isEmpty { emptyPages += 1 }
         if let start = walk.best, start.coversNoticed {
             finish(.explained(start))
-        } else if page.after <= floor || emptyPages >= Self.firstEmptyPages << min(failures, 20) {
+        } else if page.after <= floor || emptyPages >= mostEmptyPages {
             finish(.failed(.mismatch))
         }
     }
 
-    /// Ends the search, because the node has pruned the page that `step` asked for.
+    /// Ends the search, because no node returns the page that `step` asked for.
     package mutating func endHistory() {
         guard result == nil else { return }
         finish(walk.best.map(Result.explained) ?? .failed(.noHistory))
@@ -120,6 +127,10 @@ package struct Explanation: Sendable {
     }
 
     private var failures: Int { book.status.trouble?.failures ?? 0 }
+
+    private var mostEmptyPages: Int {
+        Self.firstEmptyPages << min(max(failures, reading.depth == .full ? Self.doublingsOfFull : 0), 20)
+    }
 
     /// Older blocks don't concern the book's money. Every fourth attempt reads them anyway, in case a node gave a
     /// wrong balance there.

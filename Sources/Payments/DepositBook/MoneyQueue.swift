@@ -55,11 +55,16 @@ struct MoneyQueue {
     }
 
     /// Makes the total equal to the balance, through the remainder if possible.
+    ///
+    /// All dust joins the remainder, because it may be the part of a deposit that the node shows.
     mutating func settle(at balance: Amount) {
         var shortfall = total.reduced(by: balance)
         remainder = remainder + balance.reduced(by: total)
         Self.cancel(&shortfall, &remainder)
         take(shortfall, by: nil)
+        forgetUnlistedDust()
+        for index in deposits.indices where deposits[index].state == .tooSmall { deposits[index].unswept = .zero }
+        remainder = remainder + balance.reduced(by: total)
     }
 
     /// Reduces both by the smaller one.

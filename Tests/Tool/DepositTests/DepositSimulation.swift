@@ -28,7 +28,7 @@ struct DepositSimulation {
     private var random: SeededGenerator
     /// Whether the chain has events, unlike Solana.
     private let hasEvents: Bool
-    /// Whether someone accepts remainders. The half of a deposit that the node shows would then pass as dust.
+    /// Whether someone accepts remainders.
     private let hasOperator: Bool
     private var chain = HoldingChain()
     private var terms = BookTerms(minimum: Amount(10), since: 0)
@@ -118,7 +118,7 @@ struct DepositSimulation {
     // MARK: The chain and its nodes
 
     private mutating func pay() {
-        let added = chain.add(Self.payments.dropLast(hasOperator ? 1 : 0).randomElement(using: &random) ?? [])
+        let added = chain.add(Self.payments.randomElement(using: &random) ?? [])
         guard let deposit = HoldingTransfer.netted(added).first, deposit.amount >= terms.minimum else { return }
         due.append(deposit)
         if chance(15) { screened.insert(deposit.id) }

@@ -111,6 +111,32 @@ struct ExplanationTests {
         #expect(scene.journal.status.trouble?.cause == .mismatch)
     }
 
+    @Test("The half of a deposit that the node shows isn't swept as dust once the other half is accepted")
+    func halfAccepted() {
+        var scene = DepositScene()
+        scene.omitted = [scene.chain.mine(6, 6)[0]]
+        scene.explain()
+        scene.accept()
+        scene.receive(50, then: .credit)
+        #expect(scene.sweepable == .amount(Amount(50)))
+        scene.omitted = []
+        scene.explain(.full)
+        #expect(scene.listed == ["12 received", "50 credited"])
+    }
+
+    @Test("A full explanation finds an accepted remainder's deposit beyond the reach of a first attempt")
+    func oldRemainder() {
+        var scene = DepositScene()
+        scene.chain.mine(100)
+        scene.chain.head += 1000
+        scene.pruned = scene.chain.head
+        scene.explain()
+        scene.accept()
+        scene.pruned = -1
+        scene.explain(.full)
+        #expect(scene.listed == ["100 received"])
+    }
+
     @Test("A deposit that nearly cancels an outflow doesn't pass as dust", arguments: [true, false])
     func nearlyCancelling(isOmittedSweep: Bool) {
         var scene = DepositScene()
