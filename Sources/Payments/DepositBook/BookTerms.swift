@@ -29,7 +29,7 @@ package struct LoggedSweep: Equatable, Sendable {
         case unknown(transactions: [[UInt8]], after: Int64)
     }
 
-    /// nil for a transaction that was signed without one.
+    /// nil unless it's a sweep of credited deposits.
     package let paymentID: String?
     package let amount: Amount
     package let outcome: Outcome

@@ -21,7 +21,7 @@ package struct BookedDeposit: Equatable, Sendable {
     package struct Sweep: Equatable, Sendable {
         /// The bytes of its ID.
         package let transaction: [UInt8]
-        /// nil if the audit log didn't have the transaction.
+        /// nil unless the audit log has it as a sweep of credited deposits.
         package let paymentID: String?
 
         package init(transaction: [UInt8], paymentID: String?) {
@@ -65,8 +65,9 @@ package struct BookedDeposit: Equatable, Sendable {
     /// Whether its holding's book is loaded with it.
     ///
     /// An uncredited deposit holds the later money even if its own seems to have left. After a lost journal, the book
-    /// can't tell that a sweep had skipped it as an accepted remainder.
-    package var isOpen: Bool { hasMoney || state == .received || state == .held }
+    /// can't tell that a sweep had skipped it as an accepted remainder. But a hold ends once people have moved its
+    /// money, because no credit will follow.
+    package var isOpen: Bool { hasMoney || state == .received || state == .held && sweep?.paymentID != nil }
 
     var hasMoney: Bool { unswept != .zero }
 

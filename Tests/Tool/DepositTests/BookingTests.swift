@@ -109,6 +109,19 @@ struct BookingTests {
         #expect(scene.sweepable == .amount(Amount(50)))
     }
 
+    @Test("A held deposit holds no later money once people have moved its own, unless a sweep seems to have taken that")
+    func movedWhileHeld() {
+        for isSwept in [false, true] {
+            var scene = DepositScene()
+            let id = scene.receive(100, then: .hold)
+            let taken = isSwept ? scene.chain.sweep(100) : scene.chain.mine(-100)
+            scene.explain(round: taken)
+            scene.receive(50, then: .credit)
+            #expect(scene.listed == ["100 held", "50 credited"])
+            #expect(scene.sweepable == (isSwept ? .uncredited(id) : .amount(Amount(50))))
+        }
+    }
+
     @Test("A lower minimum offers unswept dust, and a higher one withdraws nothing")
     func changedMinimum() {
         var scene = DepositScene()

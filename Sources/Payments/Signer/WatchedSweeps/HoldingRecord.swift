@@ -31,6 +31,8 @@ struct HoldingPayment: Equatable, Sendable {
     let fate: Fate
     /// Whether it only needs blocks.
     var isUnderWay = false
+    /// False if it was made without asking a book, as with `--uncredited`.
+    var isOfCredited = true
     /// When it was last broadcast, or began to wait.
     let since: Moment
     var explanation: String?
@@ -124,7 +126,7 @@ struct HoldingRecord: Sendable {
         return logged
             + payments.filter { $0.id != id }.compactMap { payment in
                 outcome(of: payment).map {
-                    LoggedSweep(paymentID: payment.id, amount: payment.amount, outcome: $0)
+                    LoggedSweep(paymentID: payment.isOfCredited ? payment.id : nil, amount: payment.amount, outcome: $0)
                 }
             }
     }

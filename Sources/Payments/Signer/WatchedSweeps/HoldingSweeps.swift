@@ -114,7 +114,8 @@ extension ChainService {
         }
         return HoldingPayment(
             id: id, amount: amount, fate: fate, isUnderWay: [.sent, .mined].contains(payment.state.name),
-            since: payment.since, explanation: payment.state.explanation)
+            isOfCredited: payment.note.flatMap(SweepNote.watchedWord(in:)) != nil, since: payment.since,
+            explanation: payment.state.explanation)
     }
 
     /// A payment that was imported on Solana has no transfer.
