@@ -274,7 +274,7 @@ actor DepositScan {
         return end < count
     }
 
-    /// A holding that fails is left to the next rounds. If all do, it throws, and their turn is repeated.
+    /// A holding that fails is left to the next rounds. If a whole batch does, it throws, and is repeated.
     private func compare(
         _ positions: [Int64], of token: Address, depth: Explanation.Depth = .usual, in round: Round
     ) async throws {
@@ -285,7 +285,7 @@ actor DepositScan {
         }
         let failures = try await checks.compare(holdings, depth: depth, in: round)
         note(failures)
-        if let first = failures.first, failures.count == holdings.count { throw first.error }
+        if let first = failures.first, failures.count == Self.batch { throw first.error }
         try await checks.makeDue(Dictionary(failures.map { ($0.holding, []) }) { first, _ in first }, in: round)
     }
 

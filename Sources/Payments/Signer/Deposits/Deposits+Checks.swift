@@ -130,7 +130,7 @@ extension CheckedHolding {
         books = sum.text(decimals: asset.decimals)
         explanation =
             trouble.cause == .noHistory
-            ? "The node has pruned the transfers that could explain the balance. Add a --node that has them."
+            ? "The node has pruned or refuses the transfers that could explain the balance. Add a --node that has them."
             : "The transfers that the node shows don't add up to the balance. Another --node may have the rest."
     }
 }

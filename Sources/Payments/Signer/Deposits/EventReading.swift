@@ -14,7 +14,7 @@ struct EventReading: Sendable {
 
     /// What follows a position.
     enum Outcome: Sendable {
-        /// The node has pruned the blocks.
+        /// The node has pruned the blocks, or keeps failing to serve them.
         case startOver
         case halt(at: Int64)
         /// A holding without transfers had more than the node returns.
@@ -24,6 +24,7 @@ struct EventReading: Sendable {
     /// A final block's hash changes only if the node is wrong, and each comparison costs a call.
     private static let readingsPerComparison = 10
     private static let rowsInPage = 1000
+    private static let mostFailures = 5
 
     private let journal: Journal
     /// Whether blocks count as final by their depth, so that any round can meet a reorg.
@@ -34,6 +35,8 @@ struct EventReading: Sendable {
     private var holdersVersion: [Int]?
     /// Since the hashes were last found unchanged; nil before that, and after a change.
     private var readings: Int?
+    /// In a row.
+    private var failures = 0
 
     init(journal: Journal, hasDepth: Bool) {
         self.journal = journal
@@ -68,7 +71,32 @@ struct EventReading: Sendable {
     }
 
     /// Reads a bounded part of the blocks up to the round's final one.
+    ///
+    /// Providers refuse old blocks in words of their own, and one block can be too much for them. So blocks that keep
+    /// failing while the newest can be read are left to the balances.
     mutating func read(after position: ScanPosition, in round: Round) async throws(SignerError) -> Outcome {
+        do {
+            let outcome = try await readOn(after: position, in: round)
+            failures = 0
+            return outcome
+        } catch {
+            failures += 1
+            let newest = round.final.number
+            guard failures >= Self.mostFailures, position.last.number < newest - 1,
+                case .success = await transfers(after: newest - 1, through: newest, in: round)
+            else { throw error }
+            failures = 0
+            return .startOver
+        }
+    }
+
+    private func transfers(after first: Int64, through last: Int64, in round: Round) async -> ChainReading<TransferScan>
+    {
+        await round.source.transfers(
+            of: round.rules.tokens.map(\.contract), to: recipients, from: holders, after: first, through: last)
+    }
+
+    private mutating func readOn(after position: ScanPosition, in round: Round) async throws(SignerError) -> Outcome {
         let (last, final) = (position.last.mark, round.final)
         let isDue = hasDepth || readings.map { $0 >= Self.readingsPerComparison } ?? true
         // The anchor stands for the last block, except at a term's start.
@@ -82,8 +110,7 @@ struct EventReading: Sendable {
         }
         var scan = TransferScan(through: last.block, transfers: [])
         if case .read(let first, let end) = step {
-            let reading = await round.source.transfers(
-                of: round.rules.tokens.map(\.contract), to: recipients, from: holders, after: first, through: end)
+            let reading = await transfers(after: first, through: end, in: round)
             if case .failure(.pruned) = reading { return .startOver }
             scan = try reading.required()
         }

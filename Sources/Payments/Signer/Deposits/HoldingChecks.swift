@@ -34,6 +34,10 @@ final class HoldingChecks: Sendable {
         let isOptional: Bool
         /// Which of the chain's nodes it reads.
         var node: Int
+        /// What begins on each further node if it fails. Any other walk is repeated through the journal.
+        var repeats: [Explanation]
+        /// The rounds in a row in which no node has answered it.
+        var failures = 0
         /// The earliest is continued next; nil until the next round, after a failure.
         var turn: Int?
     }
@@ -42,6 +46,8 @@ final class HoldingChecks: Sendable {
     private static let stepsInTurn = 4
     private static let mostWalks = 1000
     private static let mostTimes = 50
+    /// Then its history counts as pruned. Providers refuse old blocks in words of their own.
+    private static let mostFailures = 5
 
     private let chain: DepositChain
     private let walks = Mutex<[TokenHolding: Walk]>([:])
@@ -135,14 +141,16 @@ final class HoldingChecks: Sendable {
                 of: book, balance: balance, round: events, sweeps: sweeps, terms: terms, depth: depth)
             let walk = Walk(
                 explanation: explanation, term: round.watch.term, isOptional: depth == .full,
-                node: book.status.trouble?.failures ?? 0)
+                node: book.status.trouble?.failures ?? 0,
+                repeats: Array(repeating: explanation, count: depth == .full ? context.nodes.all.count - 1 : 0))
             return try await advance(walk, of: holding, in: round)
         }
         var book = stored
         if !book.agrees(with: balance, sweeps: sweeps, terms: terms) {
             book = try await explain(book, depth == .full ? .usual : depth)
         }
-        if depth == .full, !isWalking(holding), book.status.holdsMoney { _ = try await explain(book, .full) }
+        guard depth == .full, book.status.holdsMoney, walks.withLock({ $0[holding] == nil }) else { return }
+        _ = try await explain(book, .full)
     }
 
     // MARK: Reading history
@@ -169,16 +177,24 @@ final class HoldingChecks: Sendable {
         var failure: SignerError?
         do {
             for _ in 0..<Self.stepsInTurn {
+                if walk.explanation.hasFailed, let again = walk.repeats.popLast() {
+                    walk.explanation = again
+                    walk.node += 1
+                }
                 try await step(&walk.explanation, of: holding, from: round.source.node(walk.node))
+                walk.failures = 0
             }
         } catch {
             failure = error
             walk.node += 1
+            walk.failures += 1
+            if walk.failures >= max(Self.mostFailures, context.nodes.all.count) { walk.explanation.endHistory() }
         }
         let (explanation, now) = (walk.explanation, context.clock.now)
         defer {
             walks.withLock { [walk] walks in
-                let isKept = explanation.step != .finished && (walks[holding] != nil || walks.count < Self.mostWalks)
+                let isOver = explanation.step == .finished && (!explanation.hasFailed || walk.repeats.isEmpty)
+                let isKept = !isOver && (walks[holding] != nil || walks.count < Self.mostWalks)
                 walks[holding] = isKept ? walk : nil
             }
         }
