@@ -8,6 +8,7 @@ import Intent
 import NodeAccess
 import PaymentJournal
 import SignerAPI
+import TextFormats
 import Timing
 
 // The calls of a backend.
@@ -65,12 +66,21 @@ extension Deposits: DepositService {
     func deposits(_ selection: DepositSelection) async throws -> ListedDeposits {
         let watch = try await wallets.watch()
         if let highest = selection.highest { try await wallets.hear(highest: highest, in: watch) }
-        let stored = try await journal.read { try $0.deposits(selection) }
+        let (rows, began) = try await journal.read { (try $0.deposits(selection), try $0.watch()?.began) }
+        var page = ListedDeposits()
+        if rows.count >= selection.limit { page.next = rows.last?.cursor.text }
+        // A restored backend books these lists, and nothing offers their deposits again.
+        let isOfCredited = [.credited, .swept].contains(selection.state)
+        let isReread = isOfCredited && selection.number == nil && selection.transaction == nil
+        // Its own scanner has booked what is older than --deposits-since, unless that has been moved.
+        let start = isReread ? wallets.options.since.milliseconds : .min
+        let stored = rows.filter { $0.deposit.time >= start }
+        let doubtful = rows.filter { $0.deposit.time < start && $0.deposit.time >= began?.milliseconds ?? 0 }
+        if !doubtful.isEmpty { page.unverified = doubtful.map(\.deposit.id.description) }
         let found = await parts.concurrentMap { part in
             await self.verdicts(on: stored, of: part, isQueue: selection.state == .received, in: watch)
         }
         let verdicts = Dictionary(found.joined()) { first, _ in first }
-        var page = ListedDeposits()
         for each in stored {
             let id = each.deposit.id
             if case .confirmed(let deposit)? = verdicts[id] {
@@ -78,13 +88,9 @@ extension Deposits: DepositService {
                 if selection.number == nil || deposit.number == selection.number { page.deposits.append(deposit) }
                 continue
             }
-            // A restored backend reads these once, and nothing offers them again.
-            if case .postponed? = verdicts[id], [.credited, .swept].contains(selection.state) {
-                _ = try verdicts[id]?.required()
-            }
+            if case .postponed? = verdicts[id], isOfCredited { _ = try verdicts[id]?.required() }
             page.unverified = (page.unverified ?? []) + [id.description]
         }
-        if stored.count >= selection.limit { page.next = stored.last?.cursor.text }
         page.scans = try await scans(in: watch).map(\.scan)
         return page
     }
@@ -112,6 +118,7 @@ extension Deposits: DepositService {
     private func decide(_ request: BookedDeposit.Request, on id: String) async throws -> ReportedDeposit {
         let (stored, part, watch) = try await find(id)
         var deposit = try await part.verifier.describe(stored, in: watch)
+        if request == .release { part.verifier.noteRelease(of: stored.deposit) }
         let now = clock.now
         deposit.setState(
             of: try await journal.write(in: watch.term) { try $0.decide(request, on: id, at: now) }.deposit)
