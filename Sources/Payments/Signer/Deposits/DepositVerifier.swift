@@ -87,9 +87,14 @@ final class DepositVerifier: Sendable {
         }
     }
 
-    /// For a deposit that a client has named, to decide about it. The node may have pruned it long ago.
+    /// For a deposit that a client has named, to decide about it. Only a node that contradicts it stops that, because
+    /// a hold can outlast a node's history.
     func describe(_ stored: StoredDeposit, in watch: WatchedWallets.Watch) async throws -> ReportedDeposit {
-        try await verdict(on: stored, in: watch) { nil }.required()
+        let found = try await verdict(on: stored, in: watch) {
+            guard !chain.facts.isDown, case .success(let shown) = await transfers(of: stored) else { return nil }
+            return .success(shown)
+        }
+        return try found.required()
     }
 
     private func transfers(of stored: StoredDeposit) async -> ChainReading<[HoldingTransfer]> {

@@ -4,7 +4,6 @@
 import ChainNaming
 import DepositBook
 import Intent
-import NodeAccess
 import PaymentJournal
 import QuotedText
 import SignerAPI

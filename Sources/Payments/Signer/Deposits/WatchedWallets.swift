@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
-import Contract
 import GatewayAccess
 import Intent
 import Logging
