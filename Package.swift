@@ -598,7 +598,7 @@ let fuzzers: [Target] = [
             "Books", "ChainNaming", "ChainTransfers", "Chains", "Contract", "DepositBook", "FuzzKit", "Intent",
             "NodeAccess", "PaymentEngine", "Signer", "SignerAPI", "TextFormats",
         ]),
-    .fuzz("Tool/FuzzSandboxNode", ["FuzzKit", "SandboxChain", "TextFormats"]),
+    .fuzz("Tool/FuzzSandboxNode", ["Chains", "FuzzKit", "SandboxChain", "TextFormats"]),
 ]
 
 // MARK: - The package

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
 import FuzzKit
 import TextFormats
 
@@ -21,5 +22,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(chain.finalized >= finalized, "finality went back")
         precondition(chain.history.block(finalized)?.hash == hash, "a final block has changed")
     }
+    let senders = chain.history.storedBlocks(in: 0...chain.finalized).compactMap { $0.receipt?.transaction.sender }
+    precondition(!senders.contains(chain.doubleSpender.address), "a deposit that a reorg should remove is final")
     return 0
 }

@@ -14,7 +14,7 @@ struct SimulatedChain {
     private(set) var pool = TransactionPool()
     private let faucet: Faucet
     /// Sends the deposits that a reorg removes for good, so that they leave no gap in the faucet's nonces.
-    private let doubleSpender: Faucet
+    let doubleSpender: Faucet
     /// The transactions whose event the next listing omits.
     private var omitted: Set<[UInt8]> = []
     private var now: Moment
