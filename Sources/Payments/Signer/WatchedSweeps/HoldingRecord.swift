@@ -33,6 +33,8 @@ struct HoldingPayment: Equatable, Sendable {
     var isUnderWay = false
     /// False if it was made without asking a book, as with `--uncredited`.
     var isOfCredited = true
+    /// False for an imported transaction that expires: it's mined or over before anything could replace it.
+    var canBeResumed = true
     /// When it was last broadcast, or began to wait.
     let since: Moment
     var explanation: String?
@@ -168,7 +170,9 @@ struct HoldingRecord: Sendable {
 
     /// The move that a sweep must finish before it begins another.
     var unfinished: HoldingPayment? {
-        if let open = payments.last(where: { if case .open = $0.fate { true } else { false } }) { return open }
+        if let open = payments.last(where: { if case .open = $0.fate { true } else { false } }) {
+            return open.canBeResumed ? open : nil
+        }
         guard let last = payments.last, last.fate == .unsigned, last.amount <= cap(for: last.id).amount else {
             return nil
         }
