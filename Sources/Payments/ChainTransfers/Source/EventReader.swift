@@ -161,9 +161,12 @@ extension EventReader {
         ).entries()
     }
 
+    /// A backend that lags may lack the final block, so an earlier one is enough.
     func tryReceipts(at block: Int64) async throws {
-        guard block > 0, try await !hasHistory(in: block...block) else { return }
-        throw ChainReader.Failure("It has no receipts for its final block.")
+        for number in [block, block - Self.sampledBlocks] {
+            guard number > 0, try await !hasHistory(in: number...number) else { return }
+        }
+        throw ChainReader.Failure("It has no receipts for its final blocks.")
     }
 }
 
