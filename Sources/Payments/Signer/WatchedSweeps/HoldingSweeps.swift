@@ -114,7 +114,8 @@ extension ChainService {
         }
         return HoldingPayment(
             id: id, amount: amount, fate: fate, isUnderWay: [.sent, .mined].contains(payment.state.name),
-            isOfCredited: payment.note.flatMap(SweepNote.watchedWord(in:)) != nil, since: payment.since,
+            isOfCredited: payment.note.flatMap(SweepNote.watchedWord(in:)) != nil,
+            canBeResumed: payment.caller != nil || !Family.transactionsExpire, since: payment.since,
             explanation: payment.state.explanation)
     }
 
