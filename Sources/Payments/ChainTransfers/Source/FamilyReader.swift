@@ -5,7 +5,7 @@ import ChainNaming
 import Intent
 import NodeAccess
 
-/// The work of a ``TransferSource`` on one node of one family of chains. The node has reached each block it's given.
+/// The work of a ``NodeSource`` on one node of one family of chains. The node has reached each block it's given.
 protocol FamilyReader: Sendable {
     func finalBlock() async throws -> FinalBlock
     func block(_ number: Int64) async throws -> FinalBlock

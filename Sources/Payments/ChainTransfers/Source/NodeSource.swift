@@ -10,8 +10,9 @@ package import Timing
 
 /// Reads a chain through a signer's nodes, behind its payments. What one node can't tell, it asks the next.
 ///
-/// It has its own preferred node, so that its heavy calls never move the payments to another.
-package struct NodeSource: TransferSource {
+/// It has its own preferred node, so that its heavy calls never move the payments to another. Each call does a
+/// bounded amount of work.
+package struct NodeSource: Sendable {
     /// One node.
     private final class Place: Sendable {
         let reader: any FamilyReader
@@ -57,6 +58,7 @@ package struct NodeSource: TransferSource {
     /// Ethereum's final block moves every 6.4 minutes.
     private static let longestStandstill = Duration.seconds(600)
 
+    /// False on Solana, where only balances show that something has happened.
     package let hasEvents: Bool
     private let places: [Place]
     private let clock: any SignerClock
@@ -113,14 +115,14 @@ package struct NodeSource: TransferSource {
         return first ?? .failure(.lagging)
     }
 
-    // MARK: TransferSource
+    // MARK: Readings
 
-    /// Number 0 is the preferred node.
-    package func node(_ number: Int) -> any TransferSource {
+    /// The same chain through just one of its nodes. Number 0 is the preferred one, and numbers wrap around.
+    package func node(_ number: Int) -> NodeSource {
         NodeSource(places: [places[order[Int(number.magnitude % UInt(places.count))]]], clock: clock)
     }
 
-    /// A node whose final block stands still gives way to the next one.
+    /// It can be older than the last one. A node whose final block stands still gives way to the next one.
     package func finalBlock() async -> ChainReading<FinalBlock> {
         let reading = await read(keepsNode: true) { try await $0.finalBlock() }
         guard case .success(let block) = reading else { return reading }
@@ -136,7 +138,7 @@ package struct NodeSource: TransferSource {
         return reading
     }
 
-    /// A node that has reached the block and doesn't return it has pruned it.
+    /// One at or before the final block. A node that has reached it and doesn't return it has pruned it.
     package func block(_ number: Int64) async -> ChainReading<FinalBlock> {
         await read(reaching: number) { place -> FinalBlock in
             do {
@@ -149,7 +151,15 @@ package struct NodeSource: TransferSource {
         }
     }
 
-    /// An empty range costs no call.
+    /// In milliseconds, by final block. One that can't be read is left out.
+    package func times(of blocks: [Int64]) async -> [Int64: Int64] {
+        let found = await Array(Set(blocks)).concurrentMap(width: 4) { try? await self.block($0).get() }
+        return Dictionary(found.compactMap { $0 }.map { ($0.number, $0.time) }) { one, _ in one }
+    }
+
+    /// What the recipients have received and the holders have sent, after one block and at most through another.
+    ///
+    /// Without ``hasEvents``, it finds nothing.
     package func transfers(
         of tokens: [Address], to recipients: AddressFilter, from holders: AddressFilter, after first: Int64,
         through last: Int64
@@ -162,7 +172,9 @@ package struct NodeSource: TransferSource {
         }
     }
 
-    /// Each node gets the holdings that those before it have failed to read.
+    /// At a final block, in the order of the holdings. On Solana, they can be from a later final block.
+    ///
+    /// Each 100 holdings share a few calls. Each node gets those that the nodes before it have failed to read.
     package func balances(of holdings: [TokenHolding], at block: Int64) async -> [ChainReading<BlockBalance>] {
         var found = [ChainReading<BlockBalance>](repeating: .failure(.lagging), count: holdings.count)
         for (turn, place) in order.enumerated() {
@@ -197,7 +209,9 @@ package struct NodeSource: TransferSource {
         await read { try await $0.reader.newestBalance(of: holding) }
     }
 
-    /// Any node can continue another's cursor.
+    /// The newest page of a holding's transfers after one block, or -1, and through another.
+    ///
+    /// - Parameter cursor: that of the page before, which may be another node's.
     package func history(
         of holding: TokenHolding, through last: Int64, after first: Int64, cursor: String?
     ) async -> ChainReading<HistoryPage> {
@@ -207,7 +221,10 @@ package struct NodeSource: TransferSource {
         }
     }
 
-    /// A node that finds nothing may have lost its index, so the others are asked too.
+    /// What a final transaction has done to a holding, with its true block and time. Empty if it doesn't exist or has
+    /// failed. A node that finds nothing may have lost its index, so the others are asked too.
+    ///
+    /// - Parameter block: where it's said to be, which tells a missing transaction from a pruned one.
     package func transfers(
         of holding: TokenHolding, in transaction: [UInt8], near block: Int64
     ) async -> ChainReading<[HoldingTransfer]> {

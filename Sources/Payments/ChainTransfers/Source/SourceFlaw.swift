@@ -4,7 +4,7 @@
 package import Intent
 import NodeAccess
 
-/// Why a node can't serve the reads of a ``TransferSource``.
+/// Why a node can't serve the reads of a ``NodeSource``.
 package struct SourceFlaw: Sendable {
     /// It doesn't quote the node, because people share it, and a provider can repeat their key.
     package let sentence: String

@@ -2,19 +2,20 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
+import DepositBook
 import Intent
 import Networks
 import QuotedText
 import RuleAnalysis
 import Rules
 import Session
+import TextFormats
 
 /// A token whose deposits are watched on one chain.
 struct WatchedToken: Sendable {
     let asset: Currency
     let contract: Address
-    /// Smaller deposits aren't offered.
-    let minimum: Amount
+    let terms: BookTerms
     /// Credited money is swept from this amount on.
     let sweepAt: Amount
     /// The names of wallets in the rules. Without a gas wallet, no rule permits a top-up.
@@ -49,10 +50,11 @@ struct DepositRules: Sendable {
             else { continue }
             do {
                 let usual = asset.isStablecoin(on: chain) ? Self.usualThresholds(on: chain) : nil
+                let minimum = try amount(of: asset, "--min-deposit", options.minimums, usual: usual?.minimum)
                 tokens.append(
                     WatchedToken(
                         asset: asset, contract: contract,
-                        minimum: try amount(of: asset, "--min-deposit", options.minimums, usual: usual?.minimum),
+                        terms: BookTerms(minimum: minimum, since: options.since.milliseconds),
                         sweepAt: try amount(of: asset, "--sweep-at", options.sweepThresholds, usual: usual?.sweepAt),
                         destination: destination, gasWallet: gasWallet?.name, rule: rule))
             } catch {

@@ -87,7 +87,7 @@ extension Deposits {
             failure = SignerError(error).sentence
         }
         var record = try await part.chain.paying.record(of: holding)
-        record.terms = BookTerms(minimum: token.minimum, since: wallets.options.since.milliseconds)
+        record.terms = token.terms
         return CheckedHolding(record, of: token.asset, failure: failure)
     }
 }

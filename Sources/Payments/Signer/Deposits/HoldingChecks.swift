@@ -129,8 +129,7 @@ final class HoldingChecks: Sendable {
         _ holding: TokenHolding, with balance: BlockBalance, _ events: [HoldingTransfer], depth: Explanation.Depth,
         in round: Round
     ) async throws {
-        guard !isWalking(holding), let token = round.rules.token(at: holding.token.bytes) else { return }
-        let terms = BookTerms(minimum: token.minimum, since: chain.wallets.options.since.milliseconds)
+        guard !isWalking(holding), let terms = round.rules.token(at: holding.token.bytes)?.terms else { return }
         let (stored, owner) = try await context.journal.read {
             (try $0.book(of: holding), try $0.wallets(on: holding.chain.network, at: [holding.address.bytes]).first)
         }
@@ -139,9 +138,11 @@ final class HoldingChecks: Sendable {
         func explain(_ book: HoldingBook, _ depth: Explanation.Depth) async throws -> HoldingBook {
             let explanation = Explanation(
                 of: book, balance: balance, round: events, sweeps: sweeps, terms: terms, depth: depth)
+            // Each attempt asks the next node, but an operator has accepted the difference that the last one showed.
+            let node = book.status.trouble.map { $0.isAccepted ? $0.failures - 1 : $0.failures } ?? 0
             let walk = Walk(
                 explanation: explanation, term: round.watch.term, isOptional: depth == .full,
-                node: book.status.trouble?.failures ?? 0,
+                node: node,
                 repeats: Array(repeating: explanation, count: depth == .full ? context.nodes.all.count - 1 : 0))
             return try await advance(walk, of: holding, in: round)
         }
@@ -206,7 +207,7 @@ final class HoldingChecks: Sendable {
     }
 
     private func step(
-        _ explanation: inout Explanation, of holding: TokenHolding, from source: any TransferSource
+        _ explanation: inout Explanation, of holding: TokenHolding, from source: NodeSource
     ) async throws(SignerError) {
         switch explanation.step {
         case .finished: return

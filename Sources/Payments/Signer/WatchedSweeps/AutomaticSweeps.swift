@@ -166,7 +166,7 @@ actor AutomaticSweeps {
         queue.cursor = page.count < Self.mostRead ? nil : page.last
         if isAll { queue.due.keep(Set(page.map(\.holding.address))) }
         for holding in page.map(\.holding) where queue.due.entries[holding.address] == nil {
-            let record = HoldingRecord(book: try await journal.read { try $0.book(of: holding) }, terms: terms(token))
+            let record = HoldingRecord(book: try await journal.read { try $0.book(of: holding) }, terms: token.terms)
             queue.due.note(record, threshold: token.sweepAt, most: token.mostInOneSweep(on: name), at: now)
         }
     }
@@ -183,7 +183,7 @@ actor AutomaticSweeps {
         for address in ready.prefix(Self.mostRead) where parts.count < Self.mostInPass {
             let holding = TokenHolding(chain: name, address: address, token: token.contract)
             var record = try await chain.record(of: holding)
-            record.terms = terms(token)
+            record.terms = token.terms
             due.note(record, threshold: token.sweepAt, most: room.most, at: now)
             switch due.turn(of: record, hasBacklog: hasBacklog, at: now) {
             case .nothing: break
@@ -237,10 +237,6 @@ actor AutomaticSweeps {
         var route = try await SweepRoute(order, calls.terms, patience: .never(on: chain.context.clock)) { true }
         route.parts = parts
         return try await calls.sweeps.pass(on: route)
-    }
-
-    private func terms(_ token: WatchedToken) -> BookTerms {
-        BookTerms(minimum: token.minimum, since: options.since.milliseconds)
     }
 }
 
