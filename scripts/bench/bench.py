@@ -26,6 +26,7 @@ import bench_calls
 import bench_ceremony
 import bench_commands
 import bench_database
+import bench_deposits
 import bench_failover
 import bench_fleet
 import bench_forwarding
@@ -60,6 +61,7 @@ PARTS = {
     "rented": ("payments and sweeps with a node that is 100 ms away", bench_rented.measure),
     "commands": ("the other commands and calls with that node", bench_commands.measure),
     "reconcile": ("reconciling many idle wallets", bench_reconcile.measure),
+    "deposits": ("a signer that watches deposit addresses", bench_deposits.measure),
     "payday": ("a list that waits for approvals", bench_payday.measure),
     "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
     "failover": ("catching up after a database failover", bench_failover.measure),
@@ -141,6 +143,24 @@ GOALS = (
     ("node calls to sweep a deposit that needs gas, EVM", "≤ 15", "sweep_ethereum_deposit_calls"),
     ("the same on Solana", "reported", "sweep_solana_deposit_calls"),
     ("the same on Tron", "reported", "sweep_tron_deposit_calls"),
+    # The goals for these calls are 1.2 times what the reads need without any overhead.
+    ("node calls a day to watch 1,000 deposit addresses, Ethereum", "≤ 3480", "deposits_few_ethereum_calls"),
+    ("the same on an EVM chain with fast finality", "≤ 6360", "deposits_few_rollup_calls"),
+    ("the same on Tron", "≤ 6360", "deposits_few_tron_calls"),
+    ("the same if a batch counts as one call", "reported", "deposits_few_tron_requests"),
+    ("the same on Solana, with 1,000 recent addresses", "≤ 17280", "deposits_few_solana_calls"),
+    ("node calls a day to watch 100,000 deposit addresses, Ethereum", "≤ 148800", "deposits_many_ethereum_calls"),
+    ("the same on an EVM chain with fast finality", "≤ 296400", "deposits_many_rollup_calls"),
+    ("the same on Tron", "≤ 296400", "deposits_many_tron_calls"),
+    ("the same if a batch counts as one call", "reported", "deposits_many_tron_requests"),
+    ("the same on Solana, with 1,000 recent addresses", "≤ 46080", "deposits_many_solana_calls"),
+    ("rounds from a deposit's final block until it is offered, EVM", "= 1", "deposits_ethereum_offer_rounds"),
+    ("the same on Tron", "= 1", "deposits_tron_offer_rounds"),
+    ("the signer's memory with 100,000 addresses, EVM, MB", "< 200", "deposits_many_ethereum_memory_mb"),
+    ("the same on Solana", "< 200", "deposits_many_solana_memory_mb"),
+    ("the same on Tron", "< 200", "deposits_many_tron_memory_mb"),
+    ("a round's CPU with 100,000 addresses, over 10,000", "≤ 11", "deposits_cpu_ratio"),
+    ("a payment's time while they're first derived and read, over usual", "≤ 1.5", "deposits_payment_ratio"),
     ("disk flushes for a row with SQLite", "≤ 3", "flushes_ethereum_row"),
     ("the longest silence of those commands, s", "≤ 10", "rented_silence_seconds"),
     ("the same for the other commands that use a node, s", "≤ 10", "commands_silence_seconds"),
@@ -203,6 +223,8 @@ def options():
                         help="with a distant node, measure only the matching cases, such as list_solana or ethereum")
     parser.add_argument("--rows", type=int, default=1000,
                         help="with a distant node, the rows of a pay run, at least 100; other inputs scale with it")
+    parser.add_argument("--addresses", type=int, default=bench_deposits.MANY,
+                        help="the deposit addresses to watch; with another number, their goals aren't judged")
     parser.add_argument("--seconds", type=float, default=0.5, help="seconds of each load in a round, at most 10")
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
@@ -216,6 +238,8 @@ def options():
         parser.error("--seconds must be above 0 and at most 10, and --rounds at least 1")
     if chosen.rows < 100:
         parser.error("--rows must be at least 100")
+    if not 1000 <= chosen.addresses <= 250_000:
+        parser.error("--addresses must be from 1000 to 250000")
     chosen.only = "signing" if chosen.figure else chosen.only
     chosen.bin_dir = chosen.bin_dir.resolve()
     return chosen
