@@ -6,7 +6,7 @@ package import Intent
 
 /// What is on one address in one token, as of its last verified balance.
 ///
-/// The deposits, the dust and the remainder always add up to that balance. Only an ``Explanation`` leads to the next one.
+/// The deposits, the dust and the remainder always add up to that balance. Only an ``Explanation`` changes it.
 package struct HoldingBook: Equatable, Sendable {
     /// More unswept dust is kept as an amount, so a flood can't make the book large.
     static let mostListedDust = 100

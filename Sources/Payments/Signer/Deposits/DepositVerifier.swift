@@ -47,13 +47,27 @@ final class DepositVerifier: Sendable {
     init(of chain: DepositChain) { self.chain = chain }
 
     /// Whether the backend's own scanner may have booked it, under another ID.
-    func predatesWatch(_ deposit: BookedDeposit) -> Bool { deposit.time < chain.wallets.options.since.milliseconds }
+    private func predatesWatch(_ deposit: BookedDeposit) -> Bool {
+        deposit.time < chain.wallets.options.since.milliseconds
+    }
 
-    /// The chain confirms such a deposit too, so the journal's word isn't enough to offer it.
+    /// The chain confirms an older deposit too, so the journal's word isn't enough to offer it.
     func noteRelease(of deposit: BookedDeposit) {
         guard predatesWatch(deposit) else { return }
         released.withLock { _ = $0.insert(deposit.id) }
         chain.wallets.forgeries.remove(deposit.id.bytes)
+    }
+
+    /// Whether the journal offers an older deposit whose release this process hasn't seen. That raises the alert.
+    func lacksRelease(_ stored: StoredDeposit) -> Bool {
+        let deposit = stored.deposit
+        guard deposit.state == .received, predatesWatch(deposit), released.withLock({ !$0.contains(deposit.id) })
+        else { return false }
+        let sentence =
+            "\(deposit.id) is older than --deposits-since, and hasn't been released since the signer's start. "
+            + "If the backend has never booked it, run renclave deposits release."
+        chain.wallets.forgeries.add(deposit.id.bytes, on: stored.holding.chain, sentence)
+        return true
     }
 
     /// In the order of the deposits.
@@ -63,14 +77,6 @@ final class DepositVerifier: Sendable {
         // Each further call would wait for a node that hangs.
         let outages = Mutex(asksNode ? 0 : Self.width)
         return await deposits.concurrentMap(width: Self.width) { [self] stored in
-            let deposit = stored.deposit
-            if deposit.state == .received, predatesWatch(deposit), released.withLock({ !$0.contains(deposit.id) }) {
-                let sentence =
-                    "\(deposit.id) is older than --deposits-since, and hasn't been released since the signer's start. "
-                    + "If the backend has never booked it, run renclave deposits release."
-                chain.wallets.forgeries.add(deposit.id.bytes, on: stored.holding.chain, sentence)
-                return .refused(sentence)
-            }
             do {
                 let isUp = outages.withLock { $0 < Self.width }
                 return try await verdict(on: stored, in: watch) { () async -> ChainReading<[HoldingTransfer]> in

@@ -101,14 +101,16 @@ extension Deposits: DepositService {
     ) async -> [(DepositID, DepositVerifier.Verdict)] {
         let facts = part.chain.facts
         guard !isQueue || !facts.hasChangedBlock else { return [] }
-        let own = stored.filter { $0.holding.chain == part.name }
+        let own = stored.filter { $0.holding.chain == part.name && !part.verifier.lacksRelease($0) }
         let verdicts = await part.verifier.verdicts(on: own, asksNode: !isQueue || !facts.isDown, in: watch)
         return Array(zip(own.map(\.deposit.id), verdicts))
     }
 
     func deposit(_ id: String) async throws -> ReportedDeposit {
         let (stored, part, watch) = try await find(id)
-        return try await part.verifier.verdicts(on: [stored], asksNode: true, in: watch)[0].required()
+        var deposit = try await part.verifier.verdicts(on: [stored], asksNode: true, in: watch)[0].required()
+        if part.verifier.lacksRelease(stored) { deposit.state = .held }
+        return deposit
     }
 
     func credit(_ id: String) async throws -> ReportedDeposit { try await decide(.credit, on: id) }

@@ -29,6 +29,8 @@ struct Deposits: Sendable {
             scan = DepositScan(of: chain, checks: checks)
             verifier = DepositVerifier(of: chain)
             sweeps = AutomaticSweeps(on: chain.paying, calls: calls, options: chain.wallets.options) {
+                // It throws if the rules now name another seed type, for which no book limits a sweep.
+                _ = try await chain.wallets.watch()
                 let rules = try await chain.rules()
                 return try !rules.tokens.isEmpty && chain.claim(rules) ? rules : nil
             }
@@ -80,15 +82,21 @@ struct Deposits: Sendable {
     // MARK: The start
 
     /// Refuses what can't work. A node that is down, or an enclave that is locked, may come back.
+    ///
+    /// Rules and nodes change without the operator, which must not stop payments. So once the journal has watched,
+    /// their flaws are left to the rounds and their alert.
     func checkSetup() async throws(CommandFailure) {
         guard wallets.client.trust != nil, wallets.client.signer != nil else {
             throw .misuse(
                 "--deposits-since requires --caller and verified rules.", hint: "See docs/guides/deposits.md.")
         }
+        var hasWatched = false
         do {
             try journal.requireDurable()
-            let type = try await wallets.seedType()
-            try WatchedWallets.require(type, toBe: try await journal.read { try $0.watchedSeedType() })
+            let stored = try await journal.read { try $0.watchedSeedType() }
+            if let given = wallets.options.seedType { try WatchedWallets.require(given, toBe: stored) }
+            hasWatched = stored != nil
+            try WatchedWallets.require(try await wallets.seedType(), toBe: stored)
             var all: [DepositRules] = []
             for part in parts where part.name != nil { all.append(try await part.chain.rules()) }
             if let flaw = all.flatMap(\.flaws).first { throw SignerError(.notWatched, flaw) }
@@ -98,7 +106,7 @@ struct Deposits: Sendable {
             }
         } catch {
             let error = SignerError(error)
-            guard !error.isOf(.notWatched), !error.isOf(.journalRequired) else {
+            guard hasWatched || !error.isOf(.notWatched) && !error.isOf(.journalRequired) else {
                 throw .failed(error.sentence, hint: error.hint)
             }
             warn(error.sentence)
