@@ -595,8 +595,8 @@ let fuzzers: [Target] = [
     .fuzz(
         "Tool/FuzzRPC",
         [
-            "Books", "ChainNaming", "ChainTransfers", "Chains", "Contract", "DepositBook", "FuzzKit", "Intent",
-            "NodeAccess", "PaymentEngine", "Signer", "SignerAPI", "TextFormats",
+            "Books", "ChainNaming", "ChainTransfers", "Chains", "Contract", "DepositBook", "FuzzKit", "GatewayAccess",
+            "Intent", "NodeAccess", "PaymentEngine", "Signer", "SignerAPI", "TextFormats",
         ]),
     .fuzz("Tool/FuzzSandboxNode", ["Chains", "FuzzKit", "SandboxChain", "TextFormats"]),
 ]

@@ -11,6 +11,7 @@ import TextFormats
 @testable import ChainNaming
 @testable import ChainTransfers
 @testable import DepositBook
+@testable import GatewayAccess
 @testable import NodeAccess
 @testable import PaymentEngine
 @testable import Signer
