@@ -34,6 +34,8 @@ struct ChainBooks: Sendable {
     var adoptions: [String: Int64] = [:]
     /// Whether a later run continues from this one's end.
     var isContinued = false
+    /// The addresses that a signer has begun to watch since the run that this one continues.
+    var newlyWatched: Set<String> = []
     /// What earlier runs have seen paid.
     var paid = PaidIDs()
     /// The transactions from outside the period that the node shows to have paid one of its IDs.
@@ -108,10 +110,22 @@ struct ChainBooks: Sendable {
             causes = []
             return report(.interrupted, stop.sentence)
         }
-        for finding in history.findingsOfGaps(isContinued: isContinued) { report(finding.kind, finding.sentence) }
+        reportGaps(in: history)
         ledger = lines(of: history)
         reportBalances(in: history, covered: covered)
         self.history = history
+    }
+
+    /// Customers join all the time, so a finding for each new address would make every hourly run an alarm.
+    private mutating func reportGaps(in history: ChainHistory) {
+        for finding in history.findingsOfGaps(isContinued: isContinued, newcomers: newlyWatched) {
+            report(finding.kind, finding.sentence)
+        }
+        let count = newlyWatched.intersection(history.gaps.openings.keys.map(\.address)).count
+        guard count > 0 else { return }
+        limits.append(
+            "\(chain): The balances of \(count.counting("new deposit wallet", "new deposit wallets")) are compared "
+                + "from the next run on. This one has checked their nonces and transfers.")
     }
 
     /// Reports the addresses that sent transactions before their check began, if the log has none with those nonces.

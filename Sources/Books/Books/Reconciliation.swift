@@ -181,6 +181,9 @@ package struct Reconciliation: Sendable {
         var books = ChainBooks(chain, log: chainLog, wallets: wallets, units: units)
         books.adoptions = adoptions
         books.paid = paidIDs(in: saved)
+        if earlier != nil {
+            books.newlyWatched = scope.watchedAddresses(on: chain.network).subtracting(remembered.map(\.0))
+        }
         for address in later.keys.sorted() {
             books.report(
                 .uncheckable, "\(address) is left out, because the period ends before this wallet was in the rules.")

@@ -9,6 +9,7 @@ from decimal import Decimal
 
 import eth_abi
 from bookkeeping import PAYOUTS, found
+from deposit_watch import ROUND
 from eth_utils import keccak
 from evm import DOLLAR, compiled
 from evm_chain import unhex
@@ -19,6 +20,8 @@ from payer import TOKEN, call_data
 from solders.message import Message
 
 BATCHER = "0x" + "ba" * 20
+FIRST_COLUMNS = ("time,chain,kind,outcome,from,from_name,to,to_name,asset,amount,fee,fee_asset,payment_id,note,caller,"
+                 "approved_by,transaction_id,block,entry,token")
 VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
 
 
@@ -48,8 +51,15 @@ def pay_in_one_transaction(ledger, address, dollars):
 
 
 def sweep(watch, deposit):
+    """The blocks come after each pause, because no transaction is built on an old one."""
     watch.credit(deposit["id"])
-    watch.until("it is swept", lambda: watch.deposit(deposit["id"])["state"] == "swept")
+    for _ in range(30):
+        watch.time.run("journal", ROUND)
+        watch.ledger.finalize()
+        watch.time.advance(0)
+        if watch.deposit(deposit["id"])["state"] == "swept":
+            return
+    raise AssertionError(f"it isn't swept: {watch.log()}")
 
 
 def wallets(result):
@@ -66,10 +76,12 @@ def test_a_statement_has_the_backends_deposits_and_the_signers_sweeps_are_clean(
     withdrawal = {"id": "out", "to": watch.address(1), "amount": f"5 {watch.ledger.token}"}
     assert watch.signer.ask("payments", withdrawal)[0] == 200
     watch.until("both are offered", lambda: len(watch.received()) == 2)
+    business.trial.write("month.csv", f"{FIRST_COLUMNS}\n")  # A statement of an earlier release is replaced too.
     result = business.reconcile(f"--state state.json --signer {watch.signer.url} --statement month")
     assert result["result"] == "clean" and wallets(result) == {"hot", "deposit 1", "deposit 2", "deposit 3"}
     sums = collections.Counter()
     for row in business.statement("month"):
+        assert [*row] == [*FIRST_COLUMNS.split(","), "deposit_id", "customer_number"] and None not in row.values()
         if row["deposit_id"] or row["customer_number"]:
             sums[row["deposit_id"], int(row["customer_number"])] += Decimal(row["amount"])
     assert sums == {(each["id"], each["number"]): Decimal(each["quantity"]) for each in watch.deposits()}
@@ -81,9 +93,9 @@ def test_a_read_token_is_enough_for_numbered_wallets_and_those_of_a_file_and_the
     business.trial.write("old.txt", "acme\n")
     business.run("renclave token create member --role read --file signer.tokens >member.token")
     ledger.deposit(business.deposit_address("acme"), dollars=7)
-    watch.start("--deposits-file", "old.txt", "--exact").receive(3, 50)
+    watch.start("--deposits-file", "old.txt").receive(3, 50)
     watch.kill()
-    watch.start("--deposits-file", "old.txt", "--exact", "--tokens", "signer.tokens")
+    watch.start("--deposits-file", "old.txt", "--tokens", "signer.tokens")
     ran = business.run(f"RENCLAVE_SIGNER_TOKEN=$(cat member.token) renclave audit reconcile {business.node} --json "
                        f"--signer {watch.signer.url} --evidence audit")
     own = json.loads(ran.stdout)
@@ -98,6 +110,16 @@ def test_a_read_token_is_enough_for_numbered_wallets_and_those_of_a_file_and_the
     hidden = business.deposit_address(2)
     scope.write_text("".join(line for line in scope.read_text().splitlines(keepends=True) if hidden not in line))
     assert "for 1 watched deposit wallet" in found(business.reconcile(audit, 3), "not_checked")[0]
+
+
+def test_hourly_runs_stay_clean_with_new_customers_an_ordinary_node_and_a_chain_without_deposits(watch, stack):
+    solana = Solana(stack)
+    solana.finalize()
+    hourly = f"--node solana={solana.node.url} --signer {watch.start(sweep_at=10).signer.url} --state state.json"
+    watch.business.reconcile(hourly)
+    sweep(watch, watch.receive(2, 50))
+    watch.node.kept_states = 8
+    assert "2 new deposit wallets" in " ".join(watch.business.reconcile(hourly)["scope"]["not_checked"])
 
 
 class ListedProofs(JSONServer):
@@ -124,23 +146,13 @@ def test_a_signer_that_leaves_out_or_swaps_an_address_does_not_give_a_clean_resu
             ("restored", {"highest": 1, "proofs": [one]}, 'has the wallet "deposit 3"'),
             ("passed off as a file's", {"highest": 1, "proofs": [one, three]}, 'has the wallet "deposit 3"'),
             ("another seed type", {"seed_type": "hot"}, "Check --deposit-type"),
-            ("another network", {"proofs": [each | {"network": "tron"} for each in (one, two, three)]}, "for 3 watched"),
+            ("another network", {"proofs": [each | {"network": "tron"} for each in honest["proofs"]]}, "for 3 watched"),
             ("a gap", {"proofs": [one, three]}, "for 1 watched"),
             ("another wallet's proof", {"proofs": [one, one | {"data": "2"}, three]}, "for 1 watched")):
         with subtests.test(name):
             signer.page = honest | change
             assert words in " ".join(found(business.reconcile(f"--signer {signer.url}", 3), "not_checked"))
     assert "3 deposit wallets" in business.reconcile(f"--signer {signer.url} {PAYOUTS}")["scope"]["checked"][0]
-
-
-def test_a_statement_replaces_one_without_the_columns_of_deposits(watch):
-    business = watch.business
-    business.trial.write("month.csv", "time,chain,kind,outcome,from,from_name,to,to_name,asset,amount,fee,fee_asset,"
-                         "payment_id,note,caller,approved_by,transaction_id,block,entry,token\n")
-    business.reconcile("--statement month")
-    rows = business.statement("month")
-    assert [*rows[0]][19:] == ["token", "deposit_id", "customer_number"]
-    assert all(None not in (*row, *row.values()) for row in rows)
 
 
 def test_the_watched_wallets_in_evidence_of_version_42_are_still_proven(trial):

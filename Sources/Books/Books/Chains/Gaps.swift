@@ -38,9 +38,11 @@ extension ChainHistory {
     private static let adviceForPast =
         "For a past period, pass the hourly runs' file with --state, or use an archive node."
 
-    /// - Parameter isContinued: whether the next run takes up what was left unread.
-    func findingsOfGaps(isContinued: Bool) -> [Finding] {
-        findingsOfLostBlocks + findingsOfSkippedBlocks + findingsOfOpenings(isContinued: isContinued)
+    /// - Parameters:
+    ///   - isContinued: whether the next run takes up what was left unread.
+    ///   - newcomers: addresses whose opening balances an ordinary node isn't expected to have.
+    func findingsOfGaps(isContinued: Bool, newcomers: Set<String> = []) -> [Finding] {
+        findingsOfLostBlocks + findingsOfSkippedBlocks + findingsOfOpenings(isContinued: isContinued, newcomers)
             + findingsOfUnread(isContinued: isContinued)
     }
 
@@ -66,11 +68,12 @@ extension ChainHistory {
         }
     }
 
-    private func findingsOfOpenings(isContinued: Bool) -> [Finding] {
+    private func findingsOfOpenings(isContinued: Bool, _ newcomers: Set<String>) -> [Finding] {
         let (first, last) = (opening.block.number, closing.block.number)
         let missing = gaps.openings.filter { opening.balances[$0.key] == nil && !gaps.lacksTransactions(of: $0.key) }
         let advice = isContinued ? "Reading those requires an archive node." : Self.adviceForPast
-        let dropped = Self.named(Set(missing.filter { $0.value.lacksState }.keys.map(\.address))).map { who in
+        let stateless = Set(missing.filter { $0.value.lacksState }.keys.map(\.address))
+        let dropped = Self.named(stateless.subtracting(newcomers)).map { who in
             Finding(
                 .uncheckable,
                 "The node no longer has the state of block \(first), so blocks \(first + 1) to \(last) are checked "

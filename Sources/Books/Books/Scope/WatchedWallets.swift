@@ -29,6 +29,10 @@ extension Scope {
         if keys.haveSigned(proof) { add(proof, of: wallet) }
     }
 
+    func watchedAddresses(on network: Network) -> Set<String> {
+        Set(watched.compactMap { proofs[network]?[.derived($0)]?.address })
+    }
+
     mutating func watch(_ wallet: WalletSource) {
         if let origin = wallet.origin { watched.insert(origin) }
     }
