@@ -25,7 +25,7 @@ from signer_process import running_signer
 from tronpy.keys import to_hex_address
 
 FEW, MANY, RECENT = 1000, 100_000, 1000  # addresses; the recent ones are Solana's
-ROUNDS_A_DAY, ETHEREUM_MOVES = 1440, 225
+ROUNDS_A_DAY, ETHEREUM_MOVES, TRON_BLOCKS_A_ROUND = 1440, 225, 20
 COUNTED_ROUNDS, USUAL_PAYMENTS = 20, 15
 CHECK_BATCH, ROUNDS_PER_CHECK = 100, 5
 ROUND_BESIDE_PAYMENTS = 15  # seconds. With shorter ones, payments would meet far more rounds than in production.
@@ -124,7 +124,8 @@ class Watcher:
     def count_rounds(self, rounds_per_block: int = 1) -> list[Round]:
         def mine(number: int) -> bool:
             if is_due := number % rounds_per_block == 0:
-                self.ledger.mine()
+                for _ in range(TRON_BLOCKS_A_ROUND if isinstance(self.ledger, Tron) else 1):
+                    self.ledger.mine()
             return is_due
 
         self.node.before_round = mine

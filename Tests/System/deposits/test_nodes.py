@@ -23,7 +23,7 @@ def test_a_rollups_node_without_the_final_state_shows_only_what_is_final(watch):
     assert amounts(watch) == ["10", "20"]
 
 
-def test_tron_needs_its_json_rpc_and_waits_while_that_silently_ends_before_the_solid_block(watch_on):
+def test_tron_needs_its_json_rpc_and_finds_a_deposit_minutes_later_if_that_silently_ended_early(watch_on):
     watch = watch_on(Tron)
     watch.node.has_jsonrpc = False
     options = f"{watch.business.node} {PAYOUTS} --listen 127.0.0.1:0 --state {watch.state} --deposits-since 2000-01-01"
@@ -40,6 +40,8 @@ def test_tron_needs_its_json_rpc_and_waits_while_that_silently_ends_before_the_s
     watch.round()
     assert amounts(watch) == ["10"]
     watch.node.log_lag = lambda: 0
+    for _ in range(120):
+        watch.ledger.mine()
     watch.round()
     assert amounts(watch) == ["10", "20"]
 

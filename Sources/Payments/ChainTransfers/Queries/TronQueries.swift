@@ -172,8 +172,9 @@ package struct TronQueries: Sendable {
 
     /// java-tron ends a range at its own newest block without saying so.
     ///
-    /// - Parameter solid: the node must have the range up to this block.
-    package func logs(_ filter: JSONValue, through solid: Int64) async throws -> JSONNode? {
+    /// - Parameter solid: the node must have the range up to this block. nil saves the call that checks it.
+    package func logs(_ filter: JSONValue, through solid: Int64?) async throws -> JSONNode? {
+        guard let solid else { return try await Self.result(of: "eth_getLogs", in: call("jsonrpc", Self.ask(filter))) }
         let asked = filter.text("toBlock").flatMap { Int64($0.dropFirst(2), radix: 16) } ?? solid
         let needed = min(asked, solid)
         for _ in 0..<Self.tries {
@@ -186,10 +187,14 @@ package struct TronQueries: Sendable {
         throw failure
     }
 
+    private static func ask(_ filter: JSONValue) -> JSONValue {
+        ["jsonrpc": "2.0", "id": 2, "method": "eth_getLogs", "params": .array([filter])]
+    }
+
     /// One node answers a whole batch. Where a provider refuses batches, two calls are the next best.
     private func headAndLogs(_ filter: JSONValue) async throws -> (head: Int64, logs: JSONNode?) {
         let askHead: JSONValue = ["jsonrpc": "2.0", "id": 1, "method": "eth_blockNumber", "params": .array([])]
-        let askLogs: JSONValue = ["jsonrpc": "2.0", "id": 2, "method": "eth_getLogs", "params": .array([filter])]
+        let askLogs = Self.ask(filter)
         let batch = try? await post(.array([askHead, askLogs]), "jsonrpc")
         let replies = (try? batch?.list().map { try $0.object() }) ?? []
         func reply(_ id: Int64) -> JSONBody? { replies.first { (try? $0["id"]?.whole()) == id } }

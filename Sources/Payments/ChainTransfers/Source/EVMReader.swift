@@ -13,6 +13,7 @@ import TextFormats
 final class EVMReader: EventReader {
     let chain: ChainName
     let memory: EventMemory
+    let span: Int64 = 1
     private let queries: EVMQueries
     private let depth: Int64?
     /// Only with a depth. It saves a refusal in each round.
@@ -64,7 +65,7 @@ final class EVMReader: EventReader {
     // MARK: Events
 
     /// A backend that lags must not make the pages smaller, so the same blocks are asked for again.
-    func logs(_ filter: JSONValue, reaching _: Int64) async throws -> JSONNode? {
+    func logs(_ filter: JSONValue, reaching _: Int64?) async throws -> JSONNode? {
         for _ in 0..<2 {
             do {
                 return try await queries.getLogs(filter)

@@ -13,8 +13,11 @@ protocol EventReader: FamilyReader {
     var chain: ChainName { get }
     var memory: EventMemory { get }
 
-    /// - Parameter block: the node must have the filter's range up to this one.
-    func logs(_ filter: JSONValue, reaching block: Int64) async throws -> JSONNode?
+    /// So many blocks share one check that the node has returned all of a range. 1 if that costs no call.
+    var span: Int64 { get }
+
+    /// - Parameter block: the node must have the filter's range up to this one; nil to leave that unchecked.
+    func logs(_ filter: JSONValue, reaching block: Int64?) async throws -> JSONNode?
 
     /// A node can leave out the events of pruned blocks without an error.
     func hasHistory(in blocks: ClosedRange<Int64>) async throws -> Bool
@@ -28,8 +31,8 @@ final class EventMemory: Sendable {
     let rounds: EventScanner
     /// For the blocks after a balance's, whose events are undone.
     let later: EventScanner
-    /// Where the last scan has ended; nil after a failure.
-    let scanned = Mutex<Int64?>(nil)
+    /// Where the last scan has ended, and what has been reported of its unfinished span; nil after a failure.
+    let scanned = Mutex<(through: Int64, reported: Set<HoldingTransfer>)?>(nil)
 
     init(on chain: ChainName) {
         rounds = EventScanner(on: chain)
@@ -46,7 +49,7 @@ extension EventReader {
     private static var mostScansToUndo: Int { 10 }
 
     private func queries(
-        _ tokens: [[UInt8]], _ groups: [[JSONValue]], _ directions: [HoldingTransfer.Direction], reaching block: Int64
+        _ tokens: [[UInt8]], _ groups: [[JSONValue]], _ directions: [HoldingTransfer.Direction], reaching block: Int64?
     ) -> [EventQuery] {
         groups.map { holders in
             EventQuery(tokens: tokens, holders: holders, directions: directions) {
@@ -55,18 +58,27 @@ extension EventReader {
         }
     }
 
+    /// The scan that reaches a span's end reads all of that span, with the check. So it can also report earlier
+    /// transfers, which a backend that lagged has left out. Spans begin at multiples, so a restart skips none.
     func scan(
         _ tokens: [Address], to recipients: AddressFilter, from holders: AddressFilter, in blocks: ClosedRange<Int64>
     ) async throws -> TransferScan {
         let earlier = memory.scanned.withLock { $0.take() }
-        let continues = earlier == blocks.lowerBound - 1 && blocks.count <= Self.longestRound
+        let continues = earlier?.through == blocks.lowerBound - 1 && blocks.count <= Self.longestRound
         if !continues, try await !hasHistory(in: blocks) { throw ReadFailure.pruned }
         let (contracts, last) = (tokens.map(\.bytes), blocks.upperBound)
+        let start = blocks.lowerBound / span * span
+        let endsSpan = last - start >= span - 1
+        let checked: Int64? = endsSpan || !continues ? last : nil
         let all =
-            queries(contracts, recipients.groups, [.incoming], reaching: last)
-            + queries(contracts, holders.groups, [.outgoing], reaching: last)
-        let scan = try await memory.rounds.scan(all, in: blocks)
-        memory.scanned.withLock { $0 = scan.through }
+            queries(contracts, recipients.groups, [.incoming], reaching: checked)
+            + queries(contracts, holders.groups, [.outgoing], reaching: checked)
+        var scan = try await memory.rounds.scan(all, in: blocks, againFrom: endsSpan ? start : nil)
+        let known: Set<HoldingTransfer> = continues ? earlier?.reported ?? [] : []
+        scan.transfers.removeAll { known.contains($0) }
+        let unfinished = (scan.through + 1) / span * span
+        let reported = known.union(scan.transfers).filter { $0.block >= unfinished }
+        memory.scanned.withLock { $0 = (scan.through, reported) }
         return scan
     }
 

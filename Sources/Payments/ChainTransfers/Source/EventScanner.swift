@@ -33,19 +33,24 @@ final class EventScanner: Sendable {
     }
 
     /// Reads the first blocks of a range for all queries.
-    func scan(_ queries: [EventQuery], in blocks: ClosedRange<Int64>) async throws -> TransferScan {
+    ///
+    /// - Parameter earlier: the blocks from this one until the range are read too, all of them.
+    func scan(
+        _ queries: [EventQuery], in blocks: ClosedRange<Int64>, againFrom earlier: Int64? = nil
+    ) async throws -> TransferScan {
         guard let leader = queries.first else { return TransferScan(through: blocks.upperBound, transfers: []) }
         var size = learned.withLock { state -> PageSize in
             state.scans += 1
             let forgets = state.scans % Self.memory == 0 && state.size.addresses < PageSize.mostAddresses
             return forgets ? PageSize() : state.size
         }
-        var scan = try await read(leader, in: blocks, pages: Self.mostPages, &size)
-        let (covered, tried) = (blocks.lowerBound...scan.through, size)
+        let first = earlier ?? blocks.lowerBound
+        var scan = try await read(leader, in: first...blocks.upperBound, atLeastThrough: blocks.lowerBound, &size)
+        let (covered, tried) = (first...scan.through, size)
         let others = try await queries.dropFirst().concurrentMap(width: readingWidth) {
             query async throws -> (scan: TransferScan, size: PageSize) in
             var own = tried
-            let found = try await self.read(query, in: covered, pages: nil, &own)
+            let found = try await self.read(query, in: covered, atLeastThrough: covered.upperBound, &own)
             return (found, own)
         }
         for other in others {
@@ -58,15 +63,16 @@ final class EventScanner: Sendable {
         return scan
     }
 
-    /// - Parameter pages: nil to read all blocks.
     private func read(
-        _ query: EventQuery, in blocks: ClosedRange<Int64>, pages: Int?, _ size: inout PageSize
+        _ query: EventQuery, in blocks: ClosedRange<Int64>, atLeastThrough needed: Int64, _ size: inout PageSize
     ) async throws -> TransferScan {
         var scan = TransferScan(through: blocks.lowerBound - 1, transfers: [])
         var count = 0
         while scan.through < blocks.upperBound {
-            if let pages, count >= pages || scan.transfers.count >= Self.mostTransfers { break }
-            count += 1
+            if scan.through >= needed {
+                count += 1
+                if count >= Self.mostPages || scan.transfers.count >= Self.mostTransfers { break }
+            }
             let (rest, before) = ((scan.through + 1)...blocks.upperBound, size)
             do {
                 let page = try await query.page(of: rest, &size) {

@@ -18,6 +18,8 @@ struct TronReader: EventReader {
 
     let chain: ChainName
     let memory: EventMemory
+    /// Six minutes. The check doubles the calls of a round.
+    let span: Int64 = 120
     private let queries: TronQueries
 
     init(_ queries: TronQueries, on chain: ChainName) {
@@ -37,7 +39,7 @@ struct TronReader: EventReader {
 
     // MARK: Events
 
-    func logs(_ filter: JSONValue, reaching block: Int64) async throws -> JSONNode? {
+    func logs(_ filter: JSONValue, reaching block: Int64?) async throws -> JSONNode? {
         try await queries.logs(filter, through: block)
     }
 

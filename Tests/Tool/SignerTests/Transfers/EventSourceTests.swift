@@ -94,6 +94,38 @@ struct EventSourceTests {
         #expect(words == ["pruned", "lagging", "lagging"])
     }
 
+    @Test("on Tron, the end of a span finds what a backend that lagged has left out, and repeats nothing")
+    func span() async throws {
+        let node = try Node("tron") {
+            $0.transfers = [(130, 4), (150, 5), (170, 6), (240, 7)].map { .init(block: $0, to: 1, amount: $1) }
+            ($0.final, $0.head) = (300, 320)
+        }
+        let source = Node.source(node)
+        var (found, checks) = ([[Int]](), [Int]())
+        for first in stride(from: Int64(120), to: 280, by: 20) {
+            node.state.withLock { $0.logHead = first == 160 ? 165 : nil }
+            found.append(try await amounts(scan(source, node, after: first, through: first + 20).get().transfers))
+            checks.append(node.takeCalls().filter { $0 == "eth_blockNumber" }.count)
+        }
+        #expect(found == [[4], [5], [], [], [], [6, 7], [], []])
+        #expect(Array(checks.dropFirst()) == [0, 0, 0, 0, 1, 0, 0])
+    }
+
+    @Test("a span is read whole after a restart, also in small pages, and doesn't end while the backend lags")
+    func spanAfterRestart() async throws {
+        let node = try Node("tron") {
+            $0.transfers = [.init(block: 120, to: 1, amount: 5)]
+            ($0.final, $0.head, $0.mostBlocks) = (300, 320, 2)
+        }
+        let source = Node.source(node)
+        _ = try await scan(source, node, after: 210, through: 220).get()
+        node.state.withLock { $0.logHead = 238 }
+        #expect(await scan(source, node, after: 220, through: 239).word == "lagging")
+        node.state.withLock { $0.logHead = nil }
+        let found = try await scan(Node.source(node), node, after: 220, through: 239).get()
+        #expect(amounts(found.transfers) == [5] && found.through == 239)
+    }
+
     @Test("the next node is asked for what the first can't tell, unless one node was chosen")
     func nextNode() async throws {
         let full = try Node { $0.transfers = [.init(block: 81, to: 1, amount: 5)] }

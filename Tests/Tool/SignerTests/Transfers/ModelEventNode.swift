@@ -105,11 +105,12 @@ final class ModelEventNode: Sendable {
     private func answer(_ request: JSONValue, at path: String) throws -> JSONValue {
         try state.withLock { state -> JSONValue in
             state.calls.append(path)
-            if case .array(let batch) = request, case .array(let parameters)? = batch[1].member("params") {
-                let head = state.logHead ?? state.head
-                let logs = try state.logs(parameters[0], through: head)
-                return .array([["id": 1, "result": .quantity(head)], ["id": 2, "result": logs]])
+            if case .array(let batch) = request {
+                state.calls.append("eth_blockNumber")
+                let head: JSONValue = ["id": 1, "result": .quantity(state.logHead ?? state.head)]
+                return .array([head, state.reply(toLogs: batch[1])])
             }
+            if path == "jsonrpc" { return state.reply(toLogs: request) }
             if path.hasSuffix("triggerconstantcontract") {
                 let lag = state.balanceLags.isEmpty ? 0 : state.balanceLags.removeFirst()
                 return try ["constant_result": .array([.hex(state.balance(in: request, at: state.final - lag))])]
@@ -177,6 +178,14 @@ extension ModelEventNode.State {
             "transactionHash": word(place), "blockNumber": .quantity(block), "blockHash": hash(of: block),
             "status": "0x1", "logs": .array(isKnown ? [log(place)] : []),
         ]
+    }
+
+    fileprivate mutating func reply(toLogs call: JSONValue) -> JSONValue {
+        let newest = logHead ?? head
+        guard case .array(let parameters)? = call.member("params"), let filter = parameters.first,
+            let found = try? logs(filter, through: newest)
+        else { return ["id": 2, "error": ["code": .number(-32602)]] }
+        return ["id": 2, "result": found]
     }
 
     fileprivate mutating func logs(_ filter: JSONValue, through newest: Int64) throws -> JSONValue {
