@@ -64,9 +64,6 @@ package struct BalanceCycle: Equatable, Sendable {
         self.next = next
     }
 
-    /// Whether a customer may be about to pay to an address that the backend has requested.
-    package static func isRecent(requestedAt: Int64, now: Int64) -> Bool { now - requestedAt < day }
-
     /// The indices of the addresses that are due. Keep the changed cycle only once they have been read.
     ///
     /// - Parameters:
