@@ -79,21 +79,23 @@ extension Records {
     private func storeStatus(of book: HoldingBook) throws {
         let status = book.status
         let staying = book.deposits.reduce(status.remainder) { $1.awaitsCredit ? $0 + $1.unswept : $0 }
-        let movable = (status.verified?.amount ?? .zero).reduced(by: staying)
+        let free = (status.verified?.amount ?? .zero).reduced(by: staying)
+        let movable = free == .zero ? nil : free.word
         try database.queue(
             """
             INSERT INTO holdings VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (chain_id, address, token) DO UPDATE
             SET status = excluded.status, holds_money = excluded.holds_money, due_ms = excluded.due_ms,
                 trouble = excluded.trouble, movable = excluded.movable
             """,
-            book.holding.key + [status, status.holdsMoney, status.dueAt, status.trouble?.cause.rawValue, movable.word])
+            book.holding.key + [status, status.holdsMoney, status.dueAt, status.trouble?.cause.rawValue, movable])
     }
 
     /// For a credit, which doesn't load the book, because a backend can credit thousands of its deposits in a row.
     func addMovable(_ amount: Amount, to holding: TokenHolding) throws {
         guard let row = try database.run("SELECT movable FROM holdings WHERE \(Self.ofHolding)", holding.key).first
         else { return }
-        let sum = min(Amount(bytes: try row["movable"]) + amount, .highest)
+        let before: [UInt8]? = try row["movable"]
+        let sum = min(Amount(bytes: before ?? []) + amount, .highest)
         try database.queue("UPDATE holdings SET movable = ? WHERE \(Self.ofHolding)", [sum.word] + holding.key)
     }
 

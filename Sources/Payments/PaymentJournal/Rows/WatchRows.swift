@@ -168,8 +168,9 @@ extension Records {
 
     /// Records that a backend has asked for a stored wallet's address.
     package func noteRequest(ofWallet data: [UInt8], on network: Network, at now: Moment) throws {
-        try database.queue(
-            "UPDATE deposit_wallets SET requested_ms = ? WHERE data = ? AND network = ?", [now, data, network.name])
+        // The expression keeps PostgreSQL from searching the index of all of the network's positions.
+        let sql = "UPDATE deposit_wallets SET requested_ms = ? WHERE data = ? AND network || '' = ?"
+        try database.queue(sql, [now, data, network.name])
     }
 
     /// The positions of the wallets that a backend has asked for since this time, in any order.

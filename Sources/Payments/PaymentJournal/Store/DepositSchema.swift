@@ -21,16 +21,17 @@ enum DepositSchema {
         CREATE TABLE deposit_scans (chain_id text NOT NULL PRIMARY KEY, body text NOT NULL);
         """
 
-    /// The columns after `status` follow from the book, and are there for queries.
+    /// The columns after `status` follow from the book, and are there for queries. Each index is partial, because
+    /// PostgreSQL would otherwise plan to find one holding in it while the table is small.
     private static let holdings = """
         CREATE TABLE holdings (
             chain_id text NOT NULL, address bytea NOT NULL, token bytea NOT NULL, status text NOT NULL,
-            holds_money boolean NOT NULL, due_ms bigint, trouble text, movable bytea NOT NULL,
+            holds_money boolean NOT NULL, due_ms bigint, trouble text, movable bytea,
             PRIMARY KEY (chain_id, address, token));
         CREATE INDEX holdings_with_money ON holdings (chain_id, token, address) WHERE holds_money;
         CREATE INDEX due_holdings ON holdings (chain_id, due_ms) WHERE due_ms IS NOT NULL;
         CREATE INDEX troubled_holdings ON holdings (chain_id, trouble) WHERE trouble IS NOT NULL;
-        CREATE INDEX holdings_by_movable ON holdings (chain_id, token, movable, address);
+        CREATE INDEX holdings_by_movable ON holdings (chain_id, token, movable, address) WHERE movable IS NOT NULL;
         """
 
     /// `since_ms` is when a deposit got its present state.
