@@ -34,8 +34,28 @@ def test_a_signer_does_not_start_if_it_could_never_watch(watch):
     watch.kill()
     watch.business.run(f"renclave rules add deposits {watch.ledger.terms} --to hot --daily 5 --name b --type b")
     watch.business.change_rules()
-    assert "--deposits-type b or --deposits-type deposit" in refusal(watch, usual, 1)
+    assert "--deposits-type b or --deposits-type deposit" in refusal(watch, f"{usual} --state new", 1)
     assert 'has watched wallets of type "deposit"' in refusal(watch, f"{usual} --deposits-type b", 1)
+
+
+def test_a_signer_that_has_watched_starts_and_alerts_whatever_has_become_of_its_node_and_its_rules(watch):
+    def problem_after_a_start(*options):
+        watch.kill()
+        watch.signer = watch.plain_signer(*options)
+        watch.round()
+        assert watch.signer.ask("ready")[0] == 200
+        return watch.status()["error"]
+
+    watch.start().receive(1, 10)
+    watch.node.faults["eth_getLogs"] = raising(Refusal("the method is not available", -32601))
+    assert "not available" in problem_after_a_start(*watch.options())
+    watch.node.faults.clear()
+    assert "require --min-deposit" in problem_after_a_start("--deposits-since", "2000-01-01")
+    rules = json.loads((watch.business.trial.home / "rules.json").read_text())
+    watch.business.trial.write("rules.json", rules | {"rules": [
+        rule for rule in rules["rules"] if not rule["name"].startswith("sweep")]})
+    watch.business.change_rules()
+    assert "No deposit rule" in problem_after_a_start(*watch.options())
 
 
 def test_bad_calls_change_nothing_and_addresses_are_derived_within_the_callers_limit(watch):
