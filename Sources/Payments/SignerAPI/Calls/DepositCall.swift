@@ -62,6 +62,7 @@ package protocol DepositService: Sendable {
     func address(_ selection: AddressSelection) async throws -> ProvenAddress
     /// The oldest first.
     func deposits(_ selection: DepositSelection) async throws -> ListedDeposits
+    /// It is verified first.
     func deposit(_ id: String) async throws -> ReportedDeposit
     /// It is on the disk when this returns. Repeating it is harmless.
     func credit(_ id: String) async throws -> ReportedDeposit
