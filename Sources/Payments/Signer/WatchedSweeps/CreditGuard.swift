@@ -56,5 +56,5 @@ extension SignerError {
     static let watchedWallet = SignerError(
         .failed, .notPermitted,
         "This signer's journal watches that wallet for deposits, so only a sweep may move its tokens.",
-        hint: "to move money that the backend hasn't credited, see docs/guides/deposits.md")
+        hint: "to move money that the backend hasn't credited, see docs/guides/sweeps.md")
 }
