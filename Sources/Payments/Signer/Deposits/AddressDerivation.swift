@@ -83,12 +83,12 @@ actor AddressDerivation {
         }
         let known = Set(stored.map(\.data))
         let limit = known.count == wanted.count ? nil : try await callsPerSecond()
-        let signatures = payments.monitor.signatures.count
+        let activity = payments.monitor.activity.count
         var derived: [WatchedWallets.Derived] = []
         var (passed, yields) = (0, false)
         for data in wanted {
             if !known.contains(Array(data.utf8)) {
-                yields = derived.count >= Self.batchBehindPayments && payments.monitor.signatures.count != signatures
+                yields = derived.count >= Self.batchBehindPayments && payments.monitor.activity.count != activity
                 if yields || Double(derived.count) >= limit ?? .infinity { break }
                 derived.append(try await wallets.derive(data, on: chain, in: watch))
             }

@@ -81,7 +81,7 @@ actor DepositScan {
             (memory, active) = (nil, nil)
             return min(options.round, .seconds(1))
         }
-        let signatures = monitor.signatures.count
+        let activity = monitor.activity.count
         do {
             if active == nil || nextRound.map({ $0 <= clock.instant }) == true { try await beginRound() }
             if let active, var own = exchange(&memory, with: nil) {
@@ -94,7 +94,7 @@ actor DepositScan {
         }
         if failure != nil || active == nil { publish(failure) }
         guard active == nil else {
-            return monitor.signatures.count == signatures ? .zero : PaymentMonitor.pauseForPayments
+            return monitor.activity.count == activity ? .zero : PaymentMonitor.pauseForPayments
         }
         return max((nextRound ?? clock.instant) - clock.instant, options.round / 10)
     }

@@ -14,25 +14,27 @@ import TextFormats
 
 /// Tells operators in the log what becomes of payments.
 struct PaymentMonitor: Sendable {
-    /// Counts the transactions that the engines have signed, so that long work can give way to them.
-    final class Signatures: Sendable {
-        fileprivate let total = Atomic(0)
+    /// Counts requests for payments and signed transactions, so that long work can give way to them.
+    final class Activity: Sendable {
+        private let total = Atomic(0)
 
         var count: Int { total.load(ordering: .relaxed) }
+
+        func record() { total.add(1, ordering: .relaxed) }
     }
 
-    /// For such work, after a turn in which a transaction was signed.
+    /// For such work, after a turn with activity.
     static let pauseForPayments = Duration.milliseconds(250)
 
     let logger: Logger
-    let signatures = Signatures()
+    let activity = Activity()
 
     func log(signed transaction: TransactionID, in slot: Slot, by payer: Payer, on chain: ChainName) {
         var metadata: Logger.Metadata = [
             "from": "\(payer.address)", "transaction_id": "\(chain.text(of: transaction))",
         ]
         metadata["nonce"] = chain.evmID.map { _ in "\(slot)" }
-        signatures.total.add(1, ordering: .relaxed)
+        activity.record()
         logger.info("signed a transaction", metadata: metadata)
     }
 

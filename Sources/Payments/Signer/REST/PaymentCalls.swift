@@ -20,6 +20,7 @@ struct PaymentCalls: PaymentService {
 
     /// A list counts as held only once a held payment is accepted, so a hold that no rule can serve holds nothing.
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
+        payments.monitor.activity.record()
         let payment = try await terms.submit(order).reported
         if order.terms.requiresApprovals, payment.requiresApprovals, payment.isOpen, let list = payment.list {
             try await hold(list)
