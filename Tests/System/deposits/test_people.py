@@ -35,6 +35,7 @@ def test_people_see_what_waits_and_release_a_hold_and_only_an_uncredited_deposit
     page = watch.run("deposits").stdout
     assert re.findall(r"dep_\w+", page) == [waiting, held, credited]
     assert "1 received, 1 held, 1 credited" in page and re.search(r"Read up to +block \d+", page)
+    assert re.search(r"Deposits since +20\d\d-.*\nHighest number +3\nBackend +last polled at", page)
     listed = json.loads(watch.run("deposits --limit 1 --json").stdout)
     assert (listed["deposits"], listed["has_more"], listed["watch"]["highest"]) == ([watch.deposit(waiting)], True, 3)
     assert re.search(r"State +held", watch.run(f"deposits show {held}").stdout)

@@ -50,7 +50,9 @@ def test_a_signer_that_has_watched_starts_and_alerts_whatever_has_become_of_its_
     watch.node.faults["eth_getLogs"] = raising(Refusal("the method is not available", -32601))
     assert "not available" in problem_after_a_start(*watch.options())
     watch.node.faults.clear()
-    assert "require --min-deposit" in problem_after_a_start("--deposits-since", "2000-01-01")
+    assert "is in the future" not in watch.log()
+    assert "require --min-deposit" in problem_after_a_start("--deposits-since", "2072-01-01")
+    assert "is in the future" in watch.log()
     rules = json.loads((watch.business.trial.home / "rules.json").read_text())
     watch.business.trial.write("rules.json", rules | {"rules": [
         rule for rule in rules["rules"] if not rule["name"].startswith("sweep")]})
@@ -75,6 +77,9 @@ def test_bad_calls_change_nothing_and_addresses_are_derived_within_the_callers_l
             (f"deposits/dep_{'00' * 32}/credit", {}, "unknown_deposit"), ("deposits/42", None, "unknown_deposit"),
             ("deposit_watch/check", {"data": "9"}, "not_watched")):
         assert watch.signer.ask(path, body)[1]["reason"] == reason, path
+    assert watch.signer.ask("deposit_addresses/9?chain=moon")[1]["hint"].startswith("it has nodes for ")
+    for data, words in ("9", "highest number is 0"), ("09", "leading zeros"):
+        assert words in watch.signer.ask("deposit_watch/check", {"data": data})[1]["hint"]
     assert watch.signer.ask("deposit_watch")[1]["highest"] == 0
     watch.round()
     deposit, = watch.received()

@@ -179,8 +179,7 @@ extension DepositID: ColumnValue {
 extension SignerError {
     fileprivate init(_ request: BookedDeposit.Request, conflictsWith state: BookedDeposit.State) {
         let fact = state == .tooSmall ? "is below the minimum" : "is already \(state.rawValue)"
-        let result =
-            request == .hold ? "so it can't be held. A sweep may have moved it" : "so there is no hold to release"
+        let result = request == .hold ? "so it can't be held" : "so there is no hold to release"
         self.init(.depositConflict, "This deposit \(fact), \(result).")
     }
 }

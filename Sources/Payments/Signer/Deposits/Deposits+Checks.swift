@@ -57,12 +57,16 @@ extension Deposits {
     private func watchedAddress(
         of data: String, on chain: ChainName, in watch: WatchedWallets.Watch
     ) async throws -> Address {
-        let isNumbered = CustomerNumber.of(seedData: data).map { $0 <= watch.highest } ?? false
+        let number = CustomerNumber.of(seedData: data)
+        let isNumbered = number.map { $0 <= watch.highest } ?? false
         let stored = try await journal.read { try $0.wallets(on: chain.network, withData: [Array(data.utf8)]) }
         guard isNumbered || !stored.isEmpty else {
-            throw SignerError(
-                .notWatched, "The signer doesn't watch this wallet. Its highest number is \(watch.highest).",
-                hint: "the backend must name a higher number, or the wallet must be in --deposits-file")
+            let hint =
+                number == nil
+                ? "write a customer's number from 1 to \(CustomerNumber.all.upperBound) without leading zeros, or "
+                    + "add the wallet to --deposits-file"
+                : "its highest number is \(watch.highest), until the backend sends a higher one"
+            throw SignerError(.notWatched, "The signer doesn't watch this wallet.", hint: hint)
         }
         return try await wallets.address(of: data, on: chain, in: watch)
     }

@@ -11,6 +11,7 @@ import PaymentJournal
 import QuotedText
 import Session
 import SignerAPI
+import TextFormats
 import Timing
 
 /// All that a signer with `--deposits-since` does for deposits (`docs/guides/deposits.md`).
@@ -63,9 +64,7 @@ struct Deposits: Sendable {
     func part(named text: String?) async throws -> (part: Part, rules: DepositRules) {
         var fitting = parts.filter { $0.chain.facts.rules?.tokens.isEmpty != true }
         if let text {
-            guard let name = ChainName(text), let paying = try await wallets.payments.chain(named: name) else {
-                throw RequestError(.outOfRange, field: "chain", message: "The signer has no node for that chain.")
-            }
+            let paying = try await wallets.payments.requireChain(named: text)
             fitting = parts.filter { $0.chain.paying.context.nodes === paying.context.nodes }
         }
         guard fitting.count <= 1 else {
@@ -89,6 +88,10 @@ struct Deposits: Sendable {
         guard wallets.client.trust != nil, wallets.client.signer != nil else {
             throw .misuse(
                 "--deposits-since requires --caller and verified rules.", hint: "See docs/guides/deposits.md.")
+        }
+        let since = wallets.options.since
+        if since.milliseconds > clock.now.milliseconds {
+            warn("--deposits-since is in the future. Deposits are held instead of offered until \(since.rfc3339).")
         }
         var hasWatched = false
         do {

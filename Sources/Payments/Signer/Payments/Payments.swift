@@ -49,6 +49,15 @@ struct Payments: Sendable {
         return nil
     }
 
+    /// The chain in a request's field `chain`.
+    func requireChain(named text: String) async throws -> any PayingChain {
+        if let name = ChainName(text), let named = try await chain(named: name) { return named }
+        let served = chains.map { $0.context.nodes.expectedChain?.word ?? "an EVM chain" }.joined(separator: ", ")
+        throw RequestError(
+            .outOfRange, field: "chain", message: "The signer has no node for that chain.",
+            hint: "it has nodes for \(served)")
+    }
+
     // MARK: Reports
 
     /// - Parameter name: an id, or the ID of a transaction.

@@ -35,7 +35,8 @@ struct SignerRoute: Sendable {
         let (pass, path) = isProbe ? (pass: .role(.read), path: fullPath) : try access.admit(head, to: fullPath)
         guard let (call, parameter) = SignerCall.find(path, method: given) else {
             throw RequestError(
-                .notFound, message: "There is no such path.", hint: "send JSON-RPC requests to the signer's URL")
+                .notFound, message: "There is no such path.",
+                hint: "GET openapi.json lists the paths, and JSON-RPC requests go to the signer's URL itself")
         }
         let (declaration, query) = (call.declaration, head.uri.drop { $0 != "?" }.dropFirst())
         self.call = call

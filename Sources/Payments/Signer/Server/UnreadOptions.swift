@@ -59,7 +59,7 @@ enum UnreadOptions {
             // Only a name from the lists above gets into the error.
             for (name, value) in headers where decides(plain(name), value) {
                 throw RequestError(
-                    .unknownField, message: "The signer can't honor a \(plain(name)) header. Nothing was done.",
+                    .unknownField, message: "The signer can't honor the \(plain(name)) header. Nothing was done.",
                     hint: hint)
             }
         }
@@ -70,7 +70,7 @@ enum UnreadOptions {
         guard let members = try? JSONNode(body: body).object().written else { return }
         for (name, value) in members where decides(plain(name), String(decoding: value?.bytes ?? [], as: UTF8.self)) {
             throw RequestError(
-                .unknownField, message: "This call can't honor a \(plain(name)) field. Nothing was done.",
+                .unknownField, message: "This call can't honor the \(plain(name)) field. Nothing was done.",
                 hint: "send an empty body")
         }
     }

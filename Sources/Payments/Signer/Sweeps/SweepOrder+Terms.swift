@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
@@ -19,12 +18,7 @@ extension SweepOrder {
 
     /// It never guesses: the order's chain or its asset must leave exactly one.
     func payingChain(among terms: PaymentTerms, under rules: SigningRules) async throws -> any PayingChain {
-        if let text = chain {
-            guard let name = ChainName(text), let named = try await terms.payments.chain(named: name) else {
-                throw RequestError(.outOfRange, field: "chain", message: "The signer has no node for that chain.")
-            }
-            return named
-        }
+        if let text = chain { return try await terms.payments.requireChain(named: text) }
         var fitting: [any PayingChain] = []
         for each in terms.payments.chains {
             let name = try await each.context.nodes.name()

@@ -47,8 +47,9 @@ extension ReportedDeposit {
 extension WatchStatus {
     func page(options: String) -> [String] {
         var page = LabelledLines()
-        let heard = lastHeard.map { "last sent by the backend at \($0)" } ?? "not yet sent by the backend"
-        page.add("Highest number", "\(highest), \(heard)")
+        page.add("Deposits since", "\(since). Earlier ones start as held.")
+        page.add("Highest number", "\(highest)")
+        page.add("Backend", lastHeard.map { "last polled at \($0)" } ?? "hasn't sent its highest number yet")
         if let warning { page.add("WARNING", warning) }
         for chain in chains {
             page.addGap()
