@@ -44,6 +44,7 @@ package struct BookedDeposit: Equatable, Sendable {
     package internal(set) var unswept: Amount
     /// Unswept dust that arrived just before this deposit, and isn't listed as deposits.
     package internal(set) var dustBefore: Amount
+    /// The outflow that took the last of its money; nil while any is left.
     package internal(set) var sweep: Sweep?
 
     package init(

@@ -6,6 +6,7 @@ import Intent
 
 /// What the journal must store besides the book's status.
 package struct BookChanges: Equatable, Sendable {
+    /// Deposits that are new, or have changed.
     package internal(set) var deposits: [DepositChange] = []
     /// Deposits that the chain doesn't have.
     package internal(set) var removed: [DepositID] = []

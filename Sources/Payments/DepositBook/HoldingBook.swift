@@ -13,6 +13,7 @@ package struct HoldingBook: Equatable, Sendable {
     static let mostOutflows = 32
 
     package let holding: TokenHolding
+    /// The verified balance, and any trouble since.
     package internal(set) var status: HoldingStatus
     /// The open ones, in the order in which outflows take them.
     package internal(set) var deposits: [BookedDeposit]

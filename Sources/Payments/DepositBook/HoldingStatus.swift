@@ -19,7 +19,9 @@ package struct HoldingStatus: Equatable, Sendable {
             case noHistory = "no_history"
         }
 
+        /// That of the last explanation.
         package internal(set) var cause = Cause.reading
+        /// The last one that didn't add up.
         package internal(set) var balance: BlockBalance
         /// In milliseconds since 1970.
         package internal(set) var since: Int64
@@ -29,6 +31,7 @@ package struct HoldingStatus: Equatable, Sendable {
         package internal(set) var difference = Amount.zero
         /// Whether the balance is the smaller one.
         package internal(set) var isShortfall = false
+        /// Whether an operator has accepted this difference.
         package internal(set) var isAccepted = false
     }
 
@@ -38,7 +41,7 @@ package struct HoldingStatus: Equatable, Sendable {
     package internal(set) var trouble: Trouble?
     /// When the next explanation is needed, in milliseconds since 1970.
     package internal(set) var dueAt: Int64?
-    /// Unexplained money that an operator has accepted. It may be somebody's deposit, so it is never swept.
+    /// Unexplained money that an operator has accepted. It may be someone's deposit, so it is never swept.
     package internal(set) var remainder = Amount.zero
     /// Unlisted dust after the last deposit.
     var dust = Amount.zero

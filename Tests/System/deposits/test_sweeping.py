@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Only credited money leaves a watched address, whoever sweeps it. The chain is the judge."""
+"""Only credited money leaves a watched address, with any signer. The chain is the judge."""
 
 import shutil
 

@@ -22,7 +22,7 @@ package struct PageSize: Sendable {
     /// What it has learned about blocks, for the cursor of a walk.
     var text: String { "\(blocks) \(accepted) \(refused ?? 0) \(pagesSinceRefusal)" }
 
-    /// Any other text than ``text`` starts anew.
+    /// Any other text than ``text`` starts from the default.
     init(_ text: String?) {
         let numbers = (text ?? "").split(separator: " ").compactMap { Int64($0) }
         guard numbers.count == 4, numbers[0] > 0, numbers.allSatisfy({ (0...Self.mostBlocks).contains($0) }) else {

@@ -8,7 +8,7 @@ import NodeAccess
 import Synchronization
 package import TextFormats
 
-/// What is asked of a Solana node's history. Each call may reach another backend, so it names the slot that it must have.
+/// What is asked of a Solana node's history. Each call may reach another backend, so it names the slot it needs.
 package final class SolanaQueries: Sendable {
     /// Calls a method of JSON-RPC.
     package typealias Call = @Sendable (String, [JSONValue]) async throws -> JSONNode?

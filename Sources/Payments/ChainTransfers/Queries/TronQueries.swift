@@ -6,7 +6,7 @@ package import Intent
 import NodeAccess
 package import TextFormats
 
-/// The calls of java-tron that show what a chain has done. Behind a load balancer, each call can reach a node that lags.
+/// The calls of java-tron that show what a chain has done. Behind a load balancer, each can reach a node that lags.
 ///
 /// java-tron reports most errors with the status 200, and leaves out each field that has its default.
 package struct TronQueries: Sendable {

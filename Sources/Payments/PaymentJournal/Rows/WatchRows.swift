@@ -96,7 +96,8 @@ extension Records {
     func noteFunded(_ address: [UInt8]) throws {
         let customer = "(SELECT max(customer) FROM deposit_wallets WHERE address = ?1)"
         try database.queue(
-            "UPDATE deposit_watch SET highest_funded = \(customer) WHERE \(customer) BETWEEN highest_funded AND highest",
+            "UPDATE deposit_watch SET highest_funded = \(customer) "
+                + "WHERE \(customer) BETWEEN highest_funded AND highest",
             [address])
     }
 

@@ -67,7 +67,7 @@ actor AddressDerivation {
             return pause
         } catch {
             let sentence = "Deposit addresses can't be derived. \(SignerError(error).sentence)"
-            if exchange(&failure, with: sentence) != sentence { warn(sentence) }
+            if exchange(&failure, with: sentence) == nil { warn(sentence) }
             return Self.pauseAfterFailure
         }
     }

@@ -22,7 +22,7 @@ final class DepositChain: Sendable {
         var hasChangedBlock = false
         /// Why deposits may be late.
         var problem: String?
-        /// Those with a deposit that has failed verification, which the next round books anew.
+        /// Those with a deposit that has failed verification, which the next round books again.
         var suspects: Set<TokenHolding> = []
     }
 

@@ -185,7 +185,8 @@ extension Records {
     func markAsImported(_ signatures: [RecoveredSignature]) throws {
         for each in signatures {
             try database.queue(
-                "UPDATE logged_sweeps SET is_imported = true WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
+                "UPDATE logged_sweeps SET is_imported = true "
+                    + "WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
                 [each.chainID, each.from, each.transaction, each.id ?? ""])
         }
     }

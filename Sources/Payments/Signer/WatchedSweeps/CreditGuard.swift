@@ -11,8 +11,8 @@ import SignerAPI
 
 // Why no signer on a journal that has watched moves uncredited money.
 //
-// 1. Every signature that an engine requests passes ``requireCredit(toSign:by:on:)``, whoever has made the payment, and
-//    whenever. So do a rebuilt transaction and a higher price.
+// 1. Every signature that an engine requests passes ``requireCredit(toSign:by:on:)``, for any caller and at any
+//    time. So do a rebuilt transaction and a higher price.
 // 2. That permits a watched wallet's token only up to the book's amount, which is zero while any other sweep in the
 //    journal or in the ``SweepLog`` has an outcome that the book lacks.
 // 3. The request names a position that was taken before the log was read. So the gateway refuses it if another journal
