@@ -128,6 +128,14 @@ def test_another_journal_sweeps_a_watched_wallet_only_on_purpose(watch):
     assert business.sweep("--data 1 --state other --uncredited")["1"]["payment"]["quantity"] == "20"
 
 
+def test_a_sweep_by_hand_says_that_it_waits_for_the_end_of_a_freeze(watch):
+    credit(watch.start(), 1, 30)
+    watch.business.run("renclave freeze --as carol --yes")
+    order = {"symbol": watch.ledger.token, "deposits": ["1"], "to": "hot", "gas_from": "hot"}
+    path = f"sweeps/{watch.signer.ask('sweeps', order)[1]['id']}"
+    watch.time.until("it says why it waits", lambda: "frozen" in watch.signer.ask(path)[1].get("notice", ""))
+
+
 def test_a_sweep_that_waited_before_the_watch_began_is_not_signed(watch):
     business = watch.business
     watch.ledger.deposit(business.deposit_address(1), dollars=30, coins=1)

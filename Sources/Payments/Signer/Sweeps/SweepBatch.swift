@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import NodeAccess
+import SignerAPI
 import Timing
 
 /// Sweeps that run together. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
@@ -11,6 +13,8 @@ struct SweepBatch {
         var finishedCount = 0
         /// Whether all its other sweeps wait for people.
         var awaitsApproval = false
+        /// Whether a step waits for the end of a freeze.
+        var isFrozen = false
     }
 
     private static let admittedAtOnce = 8
@@ -56,7 +60,10 @@ struct SweepBatch {
     private var progress: Progress {
         let finished = sweeps.count { $0.phase == .over }
         let held = sweeps.count { $0.phase == .admitted && $0.claim.awaitsApproval }
-        return Progress(finishedCount: finished, awaitsApproval: held > 0 && finished + held == sweeps.count)
+        let steps = sweeps.filter { $0.phase == .admitted }.flatMap { [$0.result.topUp, $0.result.move] }
+        return Progress(
+            finishedCount: finished, awaitsApproval: held > 0 && finished + held == sweeps.count,
+            isFrozen: steps.contains { $0?.reason == Reason.frozen.rawValue })
     }
 
     private var queue: [Int] {

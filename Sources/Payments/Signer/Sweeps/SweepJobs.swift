@@ -99,7 +99,8 @@ final class SweepJobs: Sendable {
             progress.finishedCount = Int64(job.results.count + job.batch.finishedCount)
             progress.awaitsApproval = job.end == nil && job.batch.awaitsApproval
             progress.sweeps = try rest.prefix(Self.pageSize).map { try SweepResult(response: $0.bytes) }
-            progress.notice = job.notice
+            progress.notice =
+                job.batch.isFrozen ? "Signing is frozen. The sweep continues once members resume it." : job.notice
             progress.error = job.error
         }
     }

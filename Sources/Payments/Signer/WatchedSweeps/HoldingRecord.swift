@@ -94,9 +94,9 @@ struct SweepCap: Equatable, Sendable {
             switch self {
             case .uncredited:
                 "Only deposits that the backend has credited are swept, oldest first, and only from wallets that have "
-                    + "a number or are in --deposits-file. To see them, run renclave deposits."
+                    + "a number or are in --deposits-file. To see them, run: renclave deposits"
             case .unexplained:
-                "The address's transfers don't add up to its balance yet. To see why, run renclave deposits."
+                "The address's transfers don't add up to its balance yet. To see why, run: renclave deposits"
             case .earlierSweep: "The signer that watches deposits hasn't seen the end of an earlier sweep yet."
             }
         }

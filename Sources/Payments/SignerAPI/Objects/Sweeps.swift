@@ -77,7 +77,7 @@ package struct SweepProgress: APIObject {
         Member(
             \.sweeps, "sweeps", List(Nested<SweepResult>()),
             "Up to 1,000 more results, in the order in which the job has finished with their wallets."),
-        Member(\.notice, "notice", Text().optional, "Why the job last had to wait for a node."),
+        Member(\.notice, "notice", Text().optional, "Why the job last had to wait: for a node, or in a freeze."),
         Member(\.error, "error", SignerRefusal.form.optional, "Why the job has ended early."),
     ]
 

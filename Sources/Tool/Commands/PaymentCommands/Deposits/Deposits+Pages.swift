@@ -36,8 +36,8 @@ extension ReportedDeposit {
     private var meaning: String {
         switch state {
         case .received: "It stays on its address until the backend credits it."
-        case .held: "It stays on its address, with all later money, until it's credited."
-        case .credited: "It will be swept once its address has enough credited money."
+        case .held: "It isn't offered or swept. While it's on its address, later money stays there too."
+        case .credited: "It's swept once its address has enough credited money, and no earlier deposit is uncredited."
         case .swept: "It was credited, and has left its address."
         case .tooSmall: "It's below the minimum, so it isn't offered. Such money is swept with credited deposits."
         }
