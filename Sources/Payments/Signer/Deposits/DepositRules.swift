@@ -103,7 +103,7 @@ extension Currency {
     /// Whether it's one of the chain's known tokens that are worth a dollar.
     func isStablecoin(on chain: ChainName) -> Bool {
         guard let contract = contract?.description,
-            let known = KnownChain.find(chain.network, on: chain.evmID.map(ChainID.number))
+            let known = KnownChain.find(chain.network, on: chain.ruleID)
         else { return false }
         return known.tokens.contains { $0.contract == contract } || known.peggedDecimals(of: symbol) == decimals
     }

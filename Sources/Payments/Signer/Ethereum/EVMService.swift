@@ -37,7 +37,7 @@ final class EVMService: ChainService {
         let options = context.options
         var settings = EVMFamily.Settings(
             nodes: nodes.origins, confirmations: options.confirmations, stuckAfter: options.stuckAfter, maxFee: maxFee)
-        settings.hasFinalizedTag = KnownChain.find(.ethereum, on: chain.evmID.map(ChainID.number)) != nil
+        settings.hasFinalizedTag = KnownChain.find(.ethereum, on: chain.ruleID) != nil
         settings.isDeposit = payer.isDeposit
         return EVMFamily(
             address: try EthereumAddress(payer.address.bytes), chainID: chain.evmID ?? .zero, settings: settings,

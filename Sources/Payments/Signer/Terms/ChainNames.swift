@@ -54,7 +54,7 @@ struct ChainNames: Sendable {
     let recipients: KnownRecipients
 
     init(_ names: Names, rules: [Rule] = [], on chain: ChainName) {
-        let (network, chainID) = (chain.network, chain.evmID.map(ChainID.number))
+        let (network, chainID) = (chain.network, chain.ruleID)
         self.chain = chain
         let speller = Speller(network, chainID: chainID, names: names)
         let coin = speller.unit(of: .coin).map { Currency(symbol: $0.symbol, decimals: $0.decimals, contract: nil) }
@@ -140,4 +140,9 @@ extension Network {
         default: false
         }
     }
+}
+
+extension ChainName {
+    /// As the rules name an EVM chain; nil for any other.
+    var ruleID: ChainID? { evmID.map(ChainID.number) }
 }

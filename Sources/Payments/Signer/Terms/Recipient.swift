@@ -101,7 +101,7 @@ struct KnownRecipients: Sendable {
         return (address, names.entries(of: address, on: chain.network))
     }
 
-    private func isOnChain(_ entry: Names.KnownAddress) -> Bool { entry.isOn(chain.evmID.map(ChainID.number)) }
+    private func isOnChain(_ entry: Names.KnownAddress) -> Bool { entry.isOn(chain.ruleID) }
 
     /// Solana's addresses have no checksum. Fewer than one real address in a billion has only one case.
     private func hasLostItsCase(_ address: Address) -> Bool {

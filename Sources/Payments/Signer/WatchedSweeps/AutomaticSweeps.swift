@@ -99,11 +99,12 @@ actor AutomaticSweeps {
         do {
             let rules = try await rules()
             queues = queues.filter { rules?.token(at: $0.key.bytes) != nil }
-            for token in rules?.tokens ?? [] {
-                guard let rules else { break }
-                let results = await sweep(token, under: rules)
-                topUps.formUnion(results.compactMap(\.awaitedTopUp))
-                hasMore = hasMore || results.count { $0.move?.transaction != nil } >= Self.mostInPass / 2
+            if let rules {
+                for token in rules.tokens {
+                    let results = await sweep(token, under: rules)
+                    topUps.formUnion(results.compactMap(\.awaitedTopUp))
+                    hasMore = hasMore || results.count { $0.move?.transaction != nil } >= Self.mostInPass / 2
+                }
             }
         } catch {
             for key in queues.keys where queues[key]?.due.entries.isEmpty == false {
@@ -255,10 +256,6 @@ extension WatchedToken {
         let ceiling = rule.tokens.limit.ceiling(on: chain.ruleID)
         return (limits + [ceiling].compactMap(\.self).filter { $0 > .zero }).min()
     }
-}
-
-extension ChainName {
-    fileprivate var ruleID: ChainID? { evmID.map(ChainID.number) }
 }
 
 extension SweepDelay {
