@@ -161,6 +161,11 @@ extension Records {
             .filter { $0.network == network }
     }
 
+    /// On any network.
+    package func hasWallet(withData data: [UInt8]) throws -> Bool {
+        try !database.run("SELECT 1 FROM deposit_wallets WHERE data = ? LIMIT 1", [data]).isEmpty
+    }
+
     /// In any order. If two claim one address, at most one proof is valid.
     package func wallets(on network: Network, at addresses: [[UInt8]]) throws -> [StoredWallet] {
         try rows("SELECT * FROM deposit_wallets WHERE address", among: addresses).map(StoredWallet.init)

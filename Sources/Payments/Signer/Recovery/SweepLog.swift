@@ -72,10 +72,8 @@ actor SweepLog {
         }
         let data = Array(origin.data.utf8)
         if !isOwn || StoredWallet.number(in: data) != nil { return true }
-        return try await journal.read { try !$0.database.run(Self.walletQuery, [data]).isEmpty }
+        return try await journal.read { try $0.hasWallet(withData: data) }
     }
-
-    private static let walletQuery = "SELECT 1 FROM deposit_wallets WHERE data = ? LIMIT 1"
 
     /// Whether the log shows a sweep of credited deposits. It throws only if this journal has never read the log.
     func showsWatcher(ofType type: String) async throws -> Bool {
@@ -135,7 +133,9 @@ actor SweepLog {
         let reading = try await log.read(after: stored.position, of: [], caller: nil, addingSweeps: isWatching) {
             [journal] page in
             guard !page.signatures.isEmpty else { return }
-            try await journal.write(in: term) { try $0.add(loggedSweeps: page.signatures) }
+            try await journal.write(in: term) { records in
+                try records.add(loggedSweeps: records.unknown(in: LogExtract(signatures: page.signatures)).signatures)
+            }
         }
         if let failure = reading.failure, isWatching || stored.position == nil {
             throw SignerError.unreadableLog(failure)
@@ -151,43 +151,5 @@ actor SweepLog {
         if reading.isWhole { next.position = reading.position }
         if next != stored { try await journal.write(in: term) { [next] in try $0.save(next, numbered: key) } }
         return next
-    }
-}
-
-/// A signature of a sweep that the journal lacked when it read the audit log.
-struct StoredSweep: Sendable {
-    let signature: RecoveredSignature
-    /// Whether its address's engine has it by now.
-    let isImported: Bool
-}
-
-extension Records {
-    fileprivate func add(loggedSweeps signatures: [RecoveredSignature]) throws {
-        for each in try unknown(in: LogExtract(signatures: signatures)).signatures {
-            guard let id = each.id else { continue }
-            let body = String(decoding: each.written.bytes, as: UTF8.self)
-            try database.queue(
-                "INSERT INTO logged_sweeps VALUES (?, ?, ?, ?, ?, false) ON CONFLICT DO NOTHING",
-                [each.chainID, each.from, each.transaction, id, body])
-        }
-    }
-
-    /// Of any token, the oldest first.
-    func loggedSweeps(from address: Address, on chain: ChainName) throws -> [StoredSweep] {
-        let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ?"
-        return try database.run(sql, [chain.id, address.description]).map { row in
-            let body: String = try row["body"]
-            return try StoredSweep(
-                signature: RecoveredSignature(response: Array(body.utf8)), isImported: row["is_imported"])
-        }.sorted { $0.signature.time < $1.signature.time }
-    }
-
-    func markAsImported(_ signatures: [RecoveredSignature]) throws {
-        for each in signatures {
-            try database.queue(
-                "UPDATE logged_sweeps SET is_imported = true "
-                    + "WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
-                [each.chainID, each.from, each.transaction, each.id ?? ""])
-        }
     }
 }

@@ -281,16 +281,3 @@ extension SweepResult {
         return topUp.id
     }
 }
-
-extension Records {
-    /// Whether clients' payments wait for their turn.
-    fileprivate func hasQueuedPayments(of accounts: [AccountRow]) throws -> Bool {
-        let sql = """
-            SELECT 1 FROM payments INDEXED BY open_payments WHERE account = ? AND is_open AND state = 'waiting'
-            AND continues AND reason = ? AND substr(id, 1, 6) <> 'sweep:' LIMIT 1
-            """
-        return try accounts.contains {
-            try !database.run(sql, [$0.number, SignerError.Cause.noncePending.rawValue]).isEmpty
-        }
-    }
-}

@@ -49,10 +49,7 @@ extension PayingChain {
         let head = try await probeHead()
         try await context.journal.write { records in
             let seen = try records.account(of: holding)?.head ?? 0
-            for payment in unknown {
-                let sql = "INSERT INTO ended_sweeps VALUES (?, ?) ON CONFLICT DO NOTHING"
-                try records.database.queue(sql, [payment.id, max(head, seen)])
-            }
+            for payment in unknown { try records.noteEnd(ofSweep: payment.id, by: max(head, seen)) }
         }
         return try await record(of: holding)
     }
@@ -91,11 +88,10 @@ extension ChainService {
             var record = HoldingRecord(book: try records.book(of: holding))
             record.unimported = logged.filter { !$0.isImported }.map(\.signature)
             guard let account = try records.account(of: holding) else { return record }
-            let recent: [JournalEntry<Family>] = try records.entries(
-                "WHERE account = ? ORDER BY key DESC LIMIT ?", account.number, Self.mostPayments)
+            let recent: [Payment<Family>] = try records.latestPayments(of: account.number, limit: Self.mostPayments)
             let open: [Payment<Family>] = try records.openPayments(of: account.number)
-            let older = open.filter { $0.key < recent.first?.payment.key ?? 0 }
-            record.payments = try (older + recent.map(\.payment)).compactMap {
+            let older = open.filter { $0.key < recent.first?.key ?? 0 }
+            record.payments = try (older + recent).compactMap {
                 try Self.payment($0, of: holding, logged: logged, in: records)
             }
             return record
@@ -108,10 +104,7 @@ extension ChainService {
     ) throws -> HoldingPayment? {
         guard let id = payment.id, let amount = amount(of: payment, in: holding, logged: logged) else { return nil }
         var fate = HoldingPayment.Fate(payment, unknownBy: nil)
-        if case .unknown = fate {
-            let row = try records.database.run("SELECT block FROM ended_sweeps WHERE id = ?", [id]).first
-            fate = HoldingPayment.Fate(payment, unknownBy: try row.map { try $0["block"] as Int64 })
-        }
+        if case .unknown = fate { fate = HoldingPayment.Fate(payment, unknownBy: try records.endOfSweep(id)) }
         return HoldingPayment(
             id: id, amount: amount, fate: fate, isUnderWay: [.sent, .mined].contains(payment.state.name),
             isOfCredited: payment.note.flatMap(SweepNote.watchedWord(in:)) != nil,
@@ -130,14 +123,5 @@ extension ChainService {
         return logged.lazy.map(\.signature).first {
             $0.token == holding.token.description && transactions.contains($0.transaction)
         }?.units
-    }
-}
-
-extension Records {
-    fileprivate func account(of holding: TokenHolding) throws -> AccountRow? {
-        let sql = "SELECT number FROM accounts WHERE chain_id = ? AND address = ?"
-        return try database.run(sql, [holding.chain.id, holding.address.bytes]).first.map {
-            try account(numbered: $0["number"])
-        }
     }
 }

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ChainNaming
+package import Intent
+package import PaymentEngine
+package import SignerAPI
+import TextFormats
+
+/// A signature of a sweep that the journal lacked when it read the audit log.
+package struct StoredSweep: Sendable {
+    package let signature: RecoveredSignature
+    /// Whether its address's engine has it by now.
+    package let isImported: Bool
+}
+
+extension Records {
+    // MARK: What the audit log shows
+
+    /// Skips those without an ID, and those that it has.
+    package func add(loggedSweeps signatures: [RecoveredSignature]) throws {
+        for each in signatures {
+            guard let id = each.id else { continue }
+            let body = String(decoding: each.written.bytes, as: UTF8.self)
+            try database.queue(
+                "INSERT INTO logged_sweeps VALUES (?, ?, ?, ?, ?, false) ON CONFLICT DO NOTHING",
+                [each.chainID, each.from, each.transaction, id, body])
+        }
+    }
+
+    /// Of any token, the oldest first.
+    package func loggedSweeps(from address: Address, on chain: ChainName) throws -> [StoredSweep] {
+        let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ?"
+        return try database.run(sql, [chain.id, address.description]).map { row in
+            let body: String = try row["body"]
+            return try StoredSweep(
+                signature: RecoveredSignature(response: Array(body.utf8)), isImported: row["is_imported"])
+        }.sorted { $0.signature.time < $1.signature.time }
+    }
+
+    /// See ``StoredSweep/isImported``.
+    package func markAsImported(_ signatures: [RecoveredSignature]) throws {
+        for each in signatures {
+            try database.queue(
+                "UPDATE logged_sweeps SET is_imported = true "
+                    + "WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
+                [each.chainID, each.from, each.transaction, each.id ?? ""])
+        }
+    }
+
+    // MARK: Sweeps whose outcome is unknown
+
+    /// The block by which such a sweep had ended; nil until one is noted.
+    package func endOfSweep(_ id: String) throws -> Int64? {
+        try database.run("SELECT block FROM ended_sweeps WHERE id = ?", [id]).first.map { try $0["block"] }
+    }
+
+    /// Keeps the block that was noted first.
+    package func noteEnd(ofSweep id: String, by block: Int64) throws {
+        try database.queue("INSERT INTO ended_sweeps VALUES (?, ?) ON CONFLICT DO NOTHING", [id, block])
+    }
+
+    // MARK: Payments
+
+    /// nil if its address has never paid.
+    package func account(of holding: TokenHolding) throws -> AccountRow? {
+        let sql = "SELECT number FROM accounts WHERE chain_id = ? AND address = ?"
+        return try database.run(sql, [holding.chain.id, holding.address.bytes]).first.map {
+            try account(numbered: $0["number"])
+        }
+    }
+
+    /// The oldest of them first.
+    package func latestPayments<Chain: StoredChain>(of account: Int64, limit: Int64) throws -> [Payment<Chain>] {
+        try entries("WHERE account = ? ORDER BY key DESC LIMIT ?", account, limit).map(\.payment)
+    }
+
+    /// Whether clients' payments wait for their turn.
+    package func hasQueuedPayments(of accounts: [AccountRow]) throws -> Bool {
+        let sql = """
+            SELECT 1 FROM payments INDEXED BY open_payments WHERE account = ? AND is_open AND state = 'waiting'
+            AND continues AND reason = ? AND substr(id, 1, 6) <> 'sweep:' LIMIT 1
+            """
+        return try accounts.contains {
+            try !database.run(sql, [$0.number, SignerError.Cause.noncePending.rawValue]).isEmpty
+        }
+    }
+}
