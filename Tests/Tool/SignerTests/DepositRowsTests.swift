@@ -9,7 +9,9 @@ import SignerAPI
 import Testing
 import TextFormats
 
+@testable import ChainTransfers
 @testable import PaymentJournal
+@testable import Signer
 
 private let chain = ChainName(evm: Amount(8453))
 private let token = chain.address(Array(repeating: 0x70, count: 20))
@@ -32,6 +34,12 @@ private final class PlannedDatabase: Database {
         try JournalSchema.create(in: database)
     }
 
+    /// How many instructions SQLite has run for the statements so far.
+    func steps() throws -> Int64 {
+        let sql = "SELECT sum(nstep) AS steps FROM sqlite_stmt WHERE sql NOT LIKE '%sqlite_stmt%'"
+        return try database.run(sql)[0]["steps"]
+    }
+
     func run(_ statement: Statement) throws(JournalFault) -> [Row] {
         for step in try database.run(Statement("EXPLAIN QUERY PLAN \(statement.sql)", columns: statement.values)) {
             let detail: String = try step["detail"]
@@ -47,6 +55,10 @@ private final class PlannedDatabase: Database {
     func commit() throws(JournalFault) { try database.commit() }
     func rollBack() { database.rollBack() }
     func hasTable(_ name: String) throws(JournalFault) -> Bool { try database.hasTable(name) }
+}
+
+extension AddressFilter {
+    fileprivate var calls: [[UInt8]] { groups.map { JSONValue.array($0).compact() } }
 }
 
 extension Records {
@@ -127,7 +139,7 @@ struct DepositRowsTests {
         let (hidden, offered) = try (records.book(100, for: 1, in: 1), records.book(100, for: 2, in: 2))
         try records.book(100, for: 1, in: 3, surplus: 50)
         #expect(try records.ids(DepositSelection(state: .received)) == [offered])
-        #expect(try records.tallies(on: chain) == [.received: DepositTally(count: 1, since: now)])
+        #expect(try records.tally(of: .received, on: chain) == DepositTally(count: 1, since: now))
         #expect(try records.unexplainedHoldings(of: [token], on: chain, limit: 9).first == [holding(1)])
         #expect(try records.deposit(named: hidden).deposit.state == .received)
     }
@@ -218,6 +230,60 @@ struct DepositRowsTests {
         #expect(try records.wallets(afterRow: 1, limit: 9).map(\.network) == [solana, .ethereum])
     }
 
+    @Test("a round, a poll and a gauge take no more steps after a hundred more addresses have kept old deposits")
+    func steps() async throws {
+        var (funded, steps) = (FundedAddresses(), [Int64]())
+        for (new, old): (UInt8, ClosedRange<UInt8>) in [(1, 10...19), (2, 120...219)] {
+            for number in old {
+                let id = try records.book(100, for: number, in: number)
+                _ = try records.decide(number % 2 == 0 ? .credit : .hold, on: id, at: now)
+            }
+            funded.note(changed: Set(old.map { holding($0).address.bytes }))
+            try await funded.update(for: [token], on: chain) { try $0(records) }
+
+            let before = try database.steps()
+            let id = try records.book(100, for: new, in: 250)
+            funded.note(changed: [holding(new).address.bytes])
+            try await funded.update(for: [token], on: chain) { try $0(records) }
+            #expect(try records.dueHoldings(of: [token], on: chain, at: now, limit: 9) == [])
+            #expect(try records.ids(DepositSelection(state: .received)) == [id])
+            #expect(try records.hasUnfinishedDeposits(on: chain) && records.tally(of: .received, on: chain).count == 1)
+            #expect(try records.unexplainedHoldings(of: [token], on: chain, limit: 9).count == 0)
+            _ = try records.decide(.credit, on: id, at: now)
+            #expect(try records.movable(atLeast: 500) == [])
+            steps.append(try database.steps() - before)
+        }
+        #expect(steps[0] > 0 && steps[1] < steps[0] + 100, "each old row would take several")
+        #expect(funded.addresses.filter.groups.joined().count == 112)
+    }
+
+    @Test("the funded addresses follow the changed books, also after a failed reading, and the rules' tokens")
+    func funded() async throws {
+        var funded = FundedAddresses()
+        for number: UInt8 in 1...3 { try records.book(100, for: number, in: number) }
+        try await funded.update(for: [token], on: chain) { try $0(records) }
+        try records.book(-100, for: 1, in: 4)
+        try records.book(100, for: 4, in: 5)
+        funded.note(changed: Set([1, 2, 4].map { holding($0).address.bytes }))
+        try? await funded.update(for: [token], on: chain) { _ in throw JournalFault.full }
+        try await funded.update(for: [token], on: chain) { try $0(records) }
+        let expected = AddressFilter([3, 2, 4].map { holding($0).address.bytes })
+        #expect(funded.addresses.filter.calls == expected.calls)
+        try await funded.update(for: [holding(9).address], on: chain) { try $0(records) }
+        #expect(funded.addresses.filter.groups.isEmpty)
+    }
+
+    @Test("addresses that leave a filter leave no gap in its calls")
+    func removals() {
+        let all = (0...2000).map { EventScanner.stranger($0) }
+        var set = AddressSet()
+        for address in all + all + [[1]] { set.insert(address) }
+        for number in [5, 5, 1999, 2000] { set.remove(all[number]) }
+        var expected = Array(all[...1997])
+        expected[5] = all[1998]
+        #expect(set.filter.calls == AddressFilter(expected).calls)
+    }
+
     @Test("no statement of a round, a poll or a gauge reads a whole table, except the watch's one row")
     func plans() throws {
         try add("1", at: 1)
@@ -228,7 +294,7 @@ struct DepositRowsTests {
         #expect(try records.ids(DepositSelection(transaction: transaction)) == [id])
         #expect(
             try records.ids(DepositSelection(state: .received)) + records.ids(DepositSelection(after: cursor)) == [])
-        #expect(try records.tallies(on: chain)[.credited]?.count == 1 && records.movable(atLeast: 1) == [100])
+        #expect(try records.tally(of: .credited, on: chain).count == 1 && records.movable(atLeast: 1) == [100])
         #expect(try records.unexplainedHoldings(of: [token], on: chain, limit: 9).count == 0)
         try records.changeStatus(of: holding(1)) { $0.requestCheck(now: now.milliseconds) }
         #expect(try records.dueHoldings(of: [token], on: chain, at: now, limit: 9) == [holding(1)])

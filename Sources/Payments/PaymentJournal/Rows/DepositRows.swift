@@ -93,20 +93,22 @@ extension Records {
         return StoredDeposit(holding: stored.holding, deposit: after)
     }
 
-    /// Of the states `received`, `held` and `credited`. The first counts only those that are offered.
-    package func tallies(on chain: ChainName) throws -> [BookedDeposit.State: DepositTally] {
-        let sql = """
-            SELECT state, count(*) AS count, min(since_ms) AS since FROM deposits INDEXED BY unfinished_deposits
-            WHERE chain_id = ? AND \(DepositSchema.unfinished) AND (state <> 'received' OR \(Self.isOffered))
-            GROUP BY state
-            """
-        var found: [BookedDeposit.State: DepositTally] = [:]
-        for row in try database.run(sql, [chain.id]) {
-            let state: BookedDeposit.State = try row["state"]
-            found[state] = try DepositTally(count: row["count"], since: row["since"])
-        }
-        return found
+    /// Of the state `received`, `held` or `credited`. It reads each of them, and the first counts only if it's offered.
+    package func tally(of state: BookedDeposit.State, on chain: ChainName) throws -> DepositTally {
+        let sql = "SELECT count(*) AS count, min(since_ms) AS since \(Self.unfinished) AND state = ?"
+        guard let row = try database.run(sql, [chain.id, state]).first else { return DepositTally() }
+        return try DepositTally(count: row["count"], since: row["since"])
     }
+
+    /// Whether any ``tally(of:on:)`` counts one.
+    package func hasUnfinishedDeposits(on chain: ChainName) throws -> Bool {
+        try !database.run("SELECT 1 \(Self.unfinished) LIMIT 1", [chain.id]).isEmpty
+    }
+
+    private static let unfinished = """
+        FROM deposits INDEXED BY unfinished_deposits
+        WHERE chain_id = ? AND \(DepositSchema.unfinished) AND (state <> 'received' OR \(isOffered))
+        """
 
     func store(_ change: DepositChange, of holding: TokenHolding, at now: Moment) throws {
         let deposit = change.deposit

@@ -122,9 +122,8 @@ actor DepositScan {
         defer { memory = own }
         // A wallet that is added later gets its first balance at a later block, so none of its events is missed.
         let count = Int(try await journal.read { try $0.countOfWallets(on: rules.chain.network) })
-        if round.source.hasEvents {
-            try await own.reading.load(wallets: count, commitCount: checks.commitCount, in: round)
-        }
+        let changed = checks.takeChangedAddresses()
+        if round.source.hasEvents { try await own.reading.load(wallets: count, changed: changed, in: round) }
         own.walletCount = count
         checks.begin(round)
         active = (round, [])

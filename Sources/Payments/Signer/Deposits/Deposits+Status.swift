@@ -16,7 +16,12 @@ import Timing
 extension Deposits {
     private static let longestSilence = Duration.seconds(600)
 
-    func status() async throws -> WatchStatus {
+    func status() async throws -> WatchStatus { try await status(counting: [.received, .held, .credited]) }
+
+    /// It leaves out the counts of held and credited deposits, which can stay by the thousand for years.
+    func statusForGauges() async throws -> WatchStatus { try await status(counting: [.received]) }
+
+    private func status(counting states: [BookedDeposit.State]) async throws -> WatchStatus {
         _ = try journal.requireTerm()
         let (stored, watch) = (try await journal.read { try $0.watch() }, wallets.knownWatch)
         var status = WatchStatus {
@@ -27,7 +32,8 @@ extension Deposits {
         }
         if let stored, let watch { status.warning = warning(about: stored, watchingSince: watch.began) }
         for (part, scan) in try await scans(in: watch) {
-            status.chains.append(await part.sweeps.completing(try await self.status(of: part, scan)))
+            let own = try await self.status(of: part, scan, counting: states)
+            status.chains.append(await part.sweeps.completing(own))
         }
         return status
     }
@@ -54,7 +60,7 @@ extension Deposits {
                 let (rules, position) = (
                     part.chain.facts.rules, try records.scan(of: name).map(ScanPosition.init(stored:))
                 )
-                if let rules, rules.tokens.isEmpty, rules.flaws.isEmpty, try records.tallies(on: name).isEmpty {
+                if let rules, rules.tokens.isEmpty, rules.flaws.isEmpty, try !records.hasUnfinishedDeposits(on: name) {
                     return nil
                 }
                 let counts = (rules?.tokens ?? []).map { position?.tokens[$0.contract.bytes]?.readCount ?? 0 }
@@ -70,7 +76,9 @@ extension Deposits {
         }
     }
 
-    private func status(of part: Part, _ scan: ReportedScan) async throws -> ChainStatus {
+    private func status(
+        of part: Part, _ scan: ReportedScan, counting states: [BookedDeposit.State]
+    ) async throws -> ChainStatus {
         let (facts, underived) = (part.chain.facts, await derivation.problem)
         var status = ChainStatus()
         status.scan = scan
@@ -84,7 +92,9 @@ extension Deposits {
         let (tallies, count, troubled) = try await journal.read { records in
             let unexplained = try records.unexplainedHoldings(of: tokens, on: name, limit: 100)
             let wallets = try records.wallets(on: name.network, at: unexplained.first.map(\.address.bytes))
-            return (try records.tallies(on: name), unexplained.count, wallets)
+            var tallies: [BookedDeposit.State: DepositTally] = [:]
+            for state in states { tallies[state] = try records.tally(of: state, on: name) }
+            return (tallies, unexplained.count, wallets)
         }
         status.unverifiedCount = Int64(wallets.forgeries.count(on: name))
         status.uncreditedCount = tallies[.received]?.count ?? 0

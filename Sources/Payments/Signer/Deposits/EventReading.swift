@@ -31,8 +31,7 @@ struct EventReading: Sendable {
     private let hasDepth: Bool
     private var recipients = AddressFilter()
     private var recipientCount = 0
-    private var holders = AddressFilter()
-    private var holdersVersion: [Int]?
+    private var holders = FundedAddresses()
     /// Since the hashes were last found unchanged; nil before that, and after a change.
     private var readings: Int?
     /// In a row.
@@ -43,8 +42,9 @@ struct EventReading: Sendable {
         self.hasDepth = hasDepth
     }
 
-    /// Adds the new wallets to the filter, and looks up again who holds money, if that may have changed.
-    mutating func load(wallets count: Int, commitCount: Int, in round: Round) async throws {
+    /// Adds the new wallets to the filter, and looks up whether the changed addresses hold money.
+    mutating func load(wallets count: Int, changed: Set<[UInt8]>, in round: Round) async throws {
+        holders.note(changed: changed)
         let chain = round.rules.chain
         while recipientCount < count {
             let positions = Int64(recipientCount)..<Int64(min(recipientCount + Self.rowsInPage, count))
@@ -53,21 +53,9 @@ struct EventReading: Sendable {
             }
             recipientCount = Int(positions.upperBound)
         }
-        let tokens = round.rules.tokens.map(\.contract)
-        let version = [commitCount, tokens.hashValue]
-        guard holdersVersion != version else { return }
-        var funded: Set<[UInt8]> = []
-        for token in tokens {
-            var last: [UInt8]? = []
-            while let after = last {
-                let page = try await journal.read {
-                    try $0.addresses(holding: token, on: chain, after: after, limit: Self.rowsInPage)
-                }
-                funded.formUnion(page)
-                last = page.count == Self.rowsInPage ? page.last : nil
-            }
+        try await holders.update(for: round.rules.tokens.map(\.contract), on: chain) { [journal] query in
+            try await journal.read(query)
         }
-        (holders, holdersVersion) = (AddressFilter(Array(funded)), version)
     }
 
     /// Reads a bounded part of the blocks up to the round's final one.
@@ -93,7 +81,8 @@ struct EventReading: Sendable {
     private func transfers(after first: Int64, through last: Int64, in round: Round) async -> ChainReading<TransferScan>
     {
         await round.source.transfers(
-            of: round.rules.tokens.map(\.contract), to: recipients, from: holders, after: first, through: last)
+            of: round.rules.tokens.map(\.contract), to: recipients, from: holders.addresses.filter, after: first,
+            through: last)
     }
 
     private mutating func readOn(after position: ScanPosition, in round: Round) async throws(SignerError) -> Outcome {

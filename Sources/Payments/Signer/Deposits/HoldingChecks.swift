@@ -51,17 +51,24 @@ final class HoldingChecks: Sendable {
 
     private let chain: DepositChain
     private let walks = Mutex<[TokenHolding: Walk]>([:])
-    private let commits = Atomic(0)
+    private let turns = Atomic(0)
+    private let changedAddresses = Mutex<Set<[UInt8]>>([])
 
     init(of chain: DepositChain) { self.chain = chain }
 
     private var context: ChainContext { chain.paying.context }
 
-    /// Changes whenever a holding may have got or lost its money.
-    var commitCount: Int { commits.load(ordering: .relaxed) }
     var hasWalks: Bool { walks.withLock { $0.values.contains { $0.turn != nil } } }
 
     func isWalking(_ holding: TokenHolding) -> Bool { walks.withLock { $0[holding]?.isOptional == false } }
+
+    /// Those that may have got or lost their money since the last call.
+    func takeChangedAddresses() -> Set<[UInt8]> { changedAddresses.withLock { exchange(&$0, with: []) } }
+
+    /// Call it after the commit, even a failed one, so that a round which takes them reads its result.
+    private func noteChange(of holdings: [TokenHolding]) {
+        changedAddresses.withLock { $0.formUnion(holdings.map(\.address.bytes)) }
+    }
 
     func begin(_ round: Round) {
         walks.withLock { walks in
@@ -76,6 +83,7 @@ final class HoldingChecks: Sendable {
     func makeDue(_ events: [TokenHolding: [HoldingTransfer]], in round: Round) async throws {
         let now = context.clock.now.milliseconds
         for page in Array(events).pages(of: 100) {
+            defer { noteChange(of: page.map(\.key)) }
             try await context.journal.write(in: round.watch.term) { records in
                 for (holding, transfers) in page {
                     try records.changeStatus(of: holding) { book in
@@ -83,7 +91,6 @@ final class HoldingChecks: Sendable {
                     }
                 }
             }
-            commits.add(1, ordering: .relaxed)
         }
     }
 
@@ -193,6 +200,7 @@ final class HoldingChecks: Sendable {
         }
         let (explanation, now) = (walk.explanation, context.clock.now)
         defer {
+            noteChange(of: [holding])
             walks.withLock { [walk] walks in
                 let isOver = explanation.step == .finished && (!explanation.hasFailed || walk.repeats.isEmpty)
                 let isKept = !isOver && (walks[holding] != nil || walks.count < Self.mostWalks)
@@ -200,9 +208,8 @@ final class HoldingChecks: Sendable {
             }
         }
         let book = try await context.journal.write(in: walk.term) { try $0.apply(explanation, to: holding, at: now) }
-        let turn = commits.add(1, ordering: .relaxed).newValue
         if let failure { throw failure }
-        walk.turn = turn
+        walk.turn = turns.add(1, ordering: .relaxed).newValue
         return book
     }
 

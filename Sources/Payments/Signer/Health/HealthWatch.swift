@@ -21,7 +21,7 @@ actor HealthWatch {
     private let payments: Payments
     private let webhook: [UInt8]?
     private let copier: LogCopier?
-    private let deposits: (any DepositService)?
+    private let deposits: Deposits?
     private let certificateExpiry: @Sendable () -> Moment?
     private var gateway = GatewayPulse()
     private var gatewayProbes = 0
@@ -33,7 +33,7 @@ actor HealthWatch {
     private var lasting = LastingProblems()
 
     init(
-        _ payments: Payments, webhook: WebhookTarget?, copier: LogCopier?, deposits: (any DepositService)?,
+        _ payments: Payments, webhook: WebhookTarget?, copier: LogCopier?, deposits: Deposits?,
         certificateExpiry: @escaping @Sendable () -> Moment?
     ) {
         self.payments = payments
@@ -105,7 +105,7 @@ actor HealthWatch {
     /// Only the signer that sends watches. If its status can't be read, the last one stays, and its times get older.
     private func measureDeposits() async {
         guard let deposits, payments.journal.term != nil else { return depositHealth = nil }
-        let read = try? await deposits.status()
+        let read = try? await deposits.statusForGauges()
         guard let status = read ?? depositHealth?.status else { return }
         depositHealth = DepositHealth(status, after: depositHealth, at: payments.clock.now)
     }
