@@ -3,9 +3,11 @@
 """What a watching signer refuses, at its start and in its calls, and how it derives its addresses."""
 
 import json
+import shlex
 
-from bookkeeping import PAYOUTS
+from bookkeeping import PAYOUTS, fund
 from geth_pool import Refusal
+from json_servers import HostileGateway
 from payer import raising
 
 
@@ -90,3 +92,39 @@ def test_bad_calls_change_nothing_and_addresses_are_derived_within_the_callers_l
     for count in 11, 21, 26:
         watch.round()
         assert (watch.status()["addresses"], watch.status()["addresses_read"]) == (26, count)
+
+
+def test_a_locked_enclave_stops_a_start_and_a_running_watcher_finds_its_first_deposit_after_the_unlock(watch):
+    business = watch.start().business
+    watch.pay(1, 10)
+    business.instance.restart("enclave")
+    assert "locked" in refusal(watch, shlex.join(watch.options()), 1)
+    watch.highest = 1
+    watch.received()
+    watch.round()
+    assert "can't be derived" in watch.status()["error"] and not watch.received()
+    business.trial.unlock(business.instance)
+    business.run("renclave rules load rules.json")
+    watch.round()
+    assert [each["quantity"] for each in watch.received()] == ["10"] and "error" not in watch.status()
+
+
+def test_derivation_pauses_after_ten_addresses_if_a_payment_is_requested_meanwhile(watch, stack):
+    def pay_once(answer):
+        del gateway.changes["/derive-address"]
+        watch.signer.ask("payments", {"id": "rent", "to": "Ann", "amount": f"1 {watch.ledger.token}"})
+        return answer
+
+    def derived():
+        return sum(path == "/derive-address" and b'"deposit"' in body for path, body in gateway.bodies)
+
+    fund(watch.business)
+    gateway = stack.enter_context(HostileGateway(watch.business.instance).running())
+    watch.gateway = gateway.url
+    watch.start().highest = 30
+    watch.received()
+    gateway.changes["/derive-address"] = pay_once
+    watch.time.run("deposit-addresses")
+    assert (derived(), watch.signer.ask("payments/rent")[1]["state"]) == (10, "sent")
+    watch.time.advance(0.25)
+    assert derived() == 30

@@ -214,6 +214,39 @@ def test_two_journals_that_have_credited_one_deposit_sweep_it_once(watch):
     assert (dollars(watch), dollars(watch, 1), len(signed(watch)[1])) == (100, 100, 1)
 
 
+@pytest.mark.parametrize("store", ["postgresql"])
+def test_a_standby_takes_over_and_sweeps_once_what_was_credited_through_the_first_signer(watch):
+    standby = watch.start(sweep_at=10).another_signer()
+    begun, _, waiting = (watch.receive(number, amount)["id"] for number, amount in ((1, 30), (1, 30), (2, 40)))
+    watch.credit(begun)
+    until_signed(watch)
+    watch.credit(waiting)
+    watch.kill()
+    watch.signer = standby
+    watch.time.until("it has taken over", lambda: standby.ask("ready")[0] == 200)
+    moves = {until_swept(watch, name)["payment_id"] for name in (begun, waiting)}
+    pass_rounds(watch, 2)
+    assert (dollars(watch), dollars(watch, 1), signed(watch)[1]) == (70, 30, moves)
+
+
+def test_a_second_watcher_on_one_folder_is_refused_the_chain_and_says_so(watch):
+    second = watch.start(sweep_at=10).another_signer()
+    move = until_swept(watch, credit(watch, 1, 30))["payment_id"]
+    assert signed(watch) == ({f"{move}:gas1"}, {move}) and "error" not in status(watch)
+    watch.signer = second
+    assert "Another signer watches" in status(watch)["error"]
+
+
+def test_a_payment_from_a_watched_wallet_is_refused_even_if_the_signer_serves_it(watch):
+    address = watch.start("--type", "deposit", "--data", "1").receive(1, 30)["address"]
+    watch.ledger.deposit(address, coins=1)
+    order = {"id": "refund", "from": address, "to": "hot", "amount": f"30 {watch.ledger.token}"}
+    payment = watch.signer.ask("payments", order)[1]
+    assert payment["reason"] == "not_permitted" and "only a sweep" in str(payment), payment
+    pass_rounds(watch, 2)
+    assert (dollars(watch, 1), signed(watch)) == (30, (set(), set()))
+
+
 @pytest.mark.both_stores
 def test_sweeps_wait_out_a_freeze_a_fee_spike_and_a_reverted_move(watch):
     business, chain = watch.start(sweep_at=10).business, watch.node.chain

@@ -30,6 +30,7 @@ class DepositWatch:
         self.time, self.has_real_timers, self._stack = SteppedTime(), has_real_timers, stack
         self.state, self.database = business.trial.folder / "state", database
         self.journal = self.state / "payments.sqlite"
+        self.gateway = business.instance.url  # that of the next signer
         self.highest = 0  # the backend's highest number
         self.signer: Signer
         if hasattr(self.node.chain, "clock"):  # transactions that expire
@@ -44,7 +45,7 @@ class DepositWatch:
     def plain_signer(self, *options: str) -> Signer:
         """One on the same journal, which watches only if the options say so."""
         return self._stack.enter_context(running_signer(
-            self.business.trial, self.business.instance.url, "hot", *self.business.node.split(), *PAYOUTS.split(),
+            self.business.trial, self.gateway, "hot", *self.business.node.split(), *PAYOUTS.split(),
             *options, time=None if self.has_real_timers else self.time,
             RENCLAVE_SIGNER_STATE=self.database or str(self.state)))
 
