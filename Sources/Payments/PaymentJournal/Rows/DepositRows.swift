@@ -80,6 +80,15 @@ extension Records {
         return try database.run(sql, values + [selection.limit]).map(StoredDeposit.init)
     }
 
+    /// The held deposits from this time on that keep money on their addresses.
+    package func holds(on chain: ChainName, since start: Moment) throws -> [StoredDeposit] {
+        let sql = """
+            SELECT * FROM deposits INDEXED BY deposits_in_state
+            WHERE state = 'held' AND time_ms >= ? AND chain_id = ? AND is_open
+            """
+        return try database.run(sql, [start, chain.id]).map(StoredDeposit.init)
+    }
+
     /// Credits, holds or releases a deposit, and adds its event.
     ///
     /// - Throws: `unknown_deposit` or `deposit_conflict`.

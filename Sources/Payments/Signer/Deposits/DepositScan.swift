@@ -25,6 +25,8 @@ actor DepositScan {
         /// The holdings with events, and those that are due.
         case changes
         case suspects
+        /// Those from before this term.
+        case holds
         case walks
         /// The wallets that a backend has asked for, on a chain without events.
         case recent
@@ -40,6 +42,8 @@ actor DepositScan {
         var position: ScanPosition
         /// As the journal has it.
         var stored: ScanPosition?
+        /// Those that ``Job/holds`` has yet to offer; nil until it has listed them.
+        var holds: [StoredDeposit]?
         var walletCount = 0
         /// They only save calls: the journal has their holdings as due.
         var events: [TokenHolding: [HoldingTransfer]] = [:]
@@ -55,6 +59,7 @@ actor DepositScan {
 
     private let chain: DepositChain
     private let checks: HoldingChecks
+    private let verifier: DepositVerifier
     private var memory: Memory?
     /// nil between two rounds. Without jobs, it's still reading events.
     private var active: (round: Round, jobs: [Job])?
@@ -63,9 +68,10 @@ actor DepositScan {
     private var failure: String?
     private var lastProgressLine: Instant?
 
-    init(of chain: DepositChain, checks: HoldingChecks) {
+    init(of chain: DepositChain, checks: HoldingChecks, verifier: DepositVerifier) {
         self.chain = chain
         self.checks = checks
+        self.verifier = verifier
     }
 
     nonisolated var timer: SignerTimer { TimerName.deposits.pacedTimer { await self.run() } }
@@ -140,7 +146,7 @@ actor DepositScan {
         return Memory(
             term: round.watch.term, repairCount: repairCount,
             reading: EventReading(journal: journal, hasDepth: options.depths[name] != nil), position: position,
-            stored: stored)
+            stored: stored, holds: earlier?.holds)
     }
 
     /// - Returns: the jobs for the next turn; nil at the end of the round.
@@ -212,7 +218,8 @@ actor DepositScan {
                 try $0.positionsOfWallets(on: name.network, requestedSince: since)
             }[...]
         }
-        return [.changes, .suspects, .recent] + tokens.flatMap { [Job.firstBalances($0), .periodicBalances($0)] }
+        let balances = tokens.flatMap { [Job.firstBalances($0), .periodicBalances($0)] }
+        return [.changes, .suspects, .holds, .recent] + balances
     }
 
     // MARK: Jobs
@@ -230,6 +237,9 @@ actor DepositScan {
         case .suspects:
             let holdings = Array(chain.update { exchange(&$0.suspects, with: []) }.prefix(Self.batch))
             if !holdings.isEmpty { note(try await checks.compare(holdings, depth: .full, in: round)) }
+            return false
+        case .holds:
+            memory.holds = try await offerAgain(memory.holds, in: round)
             return false
         case .walks:
             note(await checks.continueWalks(in: round))
@@ -251,6 +261,26 @@ actor DepositScan {
             memory.position.tokens[token.bytes] = progress
             return !due.isEmpty && due.upperBound < progress.readCount
         }
+    }
+
+    /// Nothing shows that a journal is a backup, whose holds the backend may have credited since. So each term asks the
+    /// backend again. A hold stays if no node can confirm its deposit, because that could never be offered.
+    ///
+    /// - Returns: those that are left for later rounds.
+    private func offerAgain(_ left: [StoredDeposit]?, in round: Round) async throws -> [StoredDeposit] {
+        let (name, since, now) = (round.rules.chain, options.since, clock.now)
+        let holds = if let left { left } else { try await journal.read { try $0.holds(on: name, since: since) } }
+        let batch = Array(holds.prefix(Self.batch))
+        var later = Array(holds.dropFirst(batch.count))
+        for (held, verdict) in zip(batch, await verifier.verdicts(on: batch, asksNode: true, in: round.watch)) {
+            if case .postponed = verdict { later.append(held) }
+            guard case .confirmed = verdict else { continue }
+            try await journal.write(in: round.watch.term) { [id = held.deposit.id] records in
+                guard try records.deposit(id)?.deposit.state == .held else { return }
+                _ = try records.decide(.release, on: id.description, at: now)
+            }
+        }
+        return later
     }
 
     private func readFirstBalances(of token: Address, in round: Round, _ memory: inout Memory) async throws -> Bool {

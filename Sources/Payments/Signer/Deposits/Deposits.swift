@@ -27,8 +27,8 @@ struct Deposits: Sendable {
         fileprivate init(_ chain: DepositChain, calls: PaymentCalls) {
             self.chain = chain
             checks = HoldingChecks(of: chain)
-            scan = DepositScan(of: chain, checks: checks)
             verifier = DepositVerifier(of: chain)
+            scan = DepositScan(of: chain, checks: checks, verifier: verifier)
             sweeps = AutomaticSweeps(on: chain.paying, calls: calls, options: chain.wallets.options) {
                 // It throws if the rules now name another seed type, for which no book limits a sweep.
                 _ = try await chain.wallets.watch()
