@@ -112,6 +112,48 @@ def test_a_restored_journal_an_omitted_event_and_pruned_blocks_only_make_deposit
     assert offered(watch) == [(1, "10"), (1, "30"), (2, "20")] and "error" not in watch.status()
 
 
+def test_an_equal_outflow_that_the_quorum_has_signed_hides_no_deposit(any_watch):
+    watch, ledger, business = any_watch.start(), any_watch.ledger, any_watch.business
+    watch.receive(1, 100)
+    watch.address(2)
+    watch.round()
+    moves = []
+    for number, dollars in (1, 100), (2, 50):
+        ledger.deposit(watch.address(number), coins=ledger.float / 10)
+        ledger.omit(watch.pay(number, dollars), times=0 if ledger.name == "solana" else 1)
+        wallet = business.members.caller(business.instance, seed_type="deposit", seed_data=str(number))
+        transaction = ledger.unsigned(watch.address(number), business.hot, dollars * DOLLAR)
+        moves.append(wallet.call("/sign", chain=ledger.network, transaction=transaction,
+                                 to_wallet={"wallet_name": "hot"})["signed_transaction"])
+    for move in moves:
+        ledger.submit(move)
+        ledger.mine()
+    watch.round()
+    watch.round(after=DAY)
+    assert offered(watch) == [(1, "100"), (1, "100"), (2, "50")] and watch.status()["unexplained"] == 0
+
+
+def test_a_restored_journal_offers_its_holds_again_unless_the_node_has_pruned_them(watch):
+    pruned = watch.start().receive(1, 10)
+    watch.hold(pruned["id"])
+    watch.ledger.forget_history()
+    deposit = watch.receive(2, 20)
+    watch.hold(deposit["id"])
+    watch.kill()
+    shutil.copytree(watch.state, backup := watch.state.with_name("backup"))
+    watch.restart()
+    watch.credit(deposit["id"])
+    watch.kill()
+    shutil.rmtree(watch.state)
+    shutil.move(backup, watch.state)
+    watch.restart()
+    watch.round()
+    assert watch.received() == [deposit] and watch.status()["held"] == 1
+    watch.hold(deposit["id"])
+    watch.round()
+    assert not watch.received()
+
+
 def test_nothing_is_offered_from_an_address_that_does_not_add_up_until_the_next_node_explains_it(watch, stack):
     second = stack.enter_context(watch.node.peer().running())
     second.faults["eth_getLogs"] = raising(Hangup)
@@ -143,7 +185,7 @@ def test_whoever_writes_to_the_journal_gets_neither_an_address_nor_a_deposit_pas
         watch.round()
         assert real in watch.received()
         for each in watch.received()[2:]:
-            watch.hold(each["id"])
+            watch.credit(each["id"])
 
     tamper(watch, "UPDATE deposit_wallets SET address = ? WHERE customer = 4", unhex(thief))
     assert watch.address(4) == watch.business.deposit_address(4)

@@ -271,3 +271,28 @@ struct ExplanationTests {
         #expect(scene.sweepable == .uncredited(later))
     }
 }
+
+@Suite("a signed transaction that isn't a sweep")
+struct OtherTransactionTests {
+    private let other = OtherTransaction(holding: HoldingChain.holding, id: [7], signedAt: 0)
+
+    @Test("It is followed until the book has it, and the deposit that it hides", arguments: [0, 100])
+    func hidden(before: Int) {
+        var scene = DepositScene()
+        if before > 0 { scene.receive(before) }
+        scene.chain.mine(100)
+        let outflow = scene.chain.mine(-100)[0]
+        #expect(scene.agrees && !other.hasEnded(as: outflow, in: scene.journal.book, by: .max))
+        scene.omitted = [outflow]
+        scene.chain.sweeps = [LoggedSweep(outflow)]
+        scene.explain(round: [outflow])
+        #expect(scene.journal.offered.count == (before > 0 ? 2 : 1))
+        #expect(other.hasEnded(as: outflow, in: scene.journal.book, by: 0))
+    }
+
+    @Test("If it has moved nothing, it is followed for a day")
+    func unmined() {
+        let ends = [86_400_000, 86_400_001].map { other.hasEnded(as: nil, in: DepositScene().journal.book, by: $0) }
+        #expect(ends == [false, true])
+    }
+}

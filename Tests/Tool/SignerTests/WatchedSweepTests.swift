@@ -72,6 +72,13 @@ struct SweepCapTests {
         #expect(record(credited: [100], after: [fate]).cap().amount == Amount(100))
     }
 
+    @Test("nothing leaves while a transaction that isn't a sweep may have taken the credited money")
+    func otherTransaction() {
+        var book = record(credited: [100])
+        book.hasOtherTransaction = true
+        #expect(book.cap() == waiting)
+    }
+
     @Test("a sweep whose outcome the node has pruned is left to the book, once that has reached its last block")
     func pruned() {
         var book = record(credited: [100])

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ChainNaming
+package import DepositBook
 package import Intent
 package import PaymentEngine
 package import SignerAPI
@@ -30,7 +31,7 @@ extension Records {
 
     /// Of any token, the oldest first.
     package func loggedSweeps(from address: Address, on chain: ChainName) throws -> [StoredSweep] {
-        let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ?"
+        let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ? AND id <> ''"
         return try database.run(sql, [chain.id, address.description]).map { row in
             let body: String = try row["body"]
             return try StoredSweep(
@@ -46,6 +47,54 @@ extension Records {
                     + "WHERE chain_id = ? AND address = ? AND hash = ? AND id = ?",
                 [each.chainID, each.from, each.transaction, each.id ?? ""])
         }
+    }
+
+    // MARK: Transactions that aren't sweeps
+
+    /// Keeps those that can have been mined for a watched address since the journal has watched. Their rows have no ID.
+    package func add(otherTransactions signatures: [RecoveredSignature]) throws {
+        guard !signatures.isEmpty, let began = try watch()?.began.milliseconds else { return }
+        let recent = signatures.filter { $0.time + OtherTransaction.lifetime >= began }
+        for own in Dictionary(grouping: recent, by: { [$0.chainID, $0.from] }).values {
+            guard let chain = ChainName(own[0].chainID), let address = chain.address(written: own[0].from),
+                try !wallets(on: chain.network, at: [address.bytes]).isEmpty
+            else { continue }
+            for each in own {
+                try database.queue(
+                    "INSERT INTO logged_sweeps VALUES (?, ?, ?, '', ?, false) ON CONFLICT DO NOTHING",
+                    [
+                        chain.id, address.description, each.transaction,
+                        String(decoding: each.written.bytes, as: UTF8.self),
+                    ])
+            }
+        }
+    }
+
+    /// Those that may have moved a holding's token, and haven't ended for it.
+    ///
+    /// - Parameter holdings: of one chain.
+    package func otherTransactions(of holdings: [TokenHolding]) throws -> [OtherTransaction] {
+        guard let chain = holdings.first?.chain else { return [] }
+        let byAddress = Dictionary(grouping: holdings, by: \.address.description)
+        let sql = "SELECT body FROM logged_sweeps WHERE chain_id = ? AND id = '' AND address"
+        var found: [OtherTransaction] = []
+        for row in try rows(sql, [chain.id], among: Array(byAddress.keys)) {
+            let signature = try RecoveredSignature(response: Array((row["body"] as String).utf8))
+            guard let id = ChainName.transactionID(in: signature.transaction) else {
+                throw JournalFault.damaged("a row of logged_sweeps has an invalid value")
+            }
+            for holding in byAddress[signature.from] ?? []
+            where signature.token == nil || signature.token == holding.token.description {
+                let other = OtherTransaction(holding: holding, id: id, signedAt: signature.time)
+                if try endOfSweep(other.name) == nil { found.append(other) }
+            }
+        }
+        return found
+    }
+
+    /// Its holding's book has it by this block, or it has moved nothing.
+    package func noteEnd(of other: OtherTransaction, by block: Int64) throws {
+        try noteEnd(ofSweep: other.name, by: block)
     }
 
     // MARK: Sweeps whose outcome is unknown
@@ -85,4 +134,8 @@ extension Records {
             try !database.run(sql, [$0.number, SignerError.Cause.noncePending.rawValue]).isEmpty
         }
     }
+}
+
+extension OtherTransaction {
+    fileprivate var name: String { "\(holding.chain.text(of: id)) \(holding.token)" }
 }

@@ -104,6 +104,8 @@ final class HoldingChecks: Sendable {
         in round: Round
     ) async throws -> [Failure] {
         let balances = await round.source.balances(of: holdings, at: round.final.number)
+        // A holding that has money reports a failure, when it requires the reading.
+        try? await context.sweepLog.read(after: round.began)
         let empty = depth == .full ? [] : try await emptyBooks(among: holdings)
         let open = zip(holdings, balances).filter { !empty.contains($0) || (try? $1.get())?.amount != .zero }
         let failures = await open.concurrentMap(width: Self.width) { [self] holding, balance -> Failure? in
@@ -128,7 +130,7 @@ final class HoldingChecks: Sendable {
                     if !status.holdsMoney, status.dueAt == nil { empty.insert(holding) }
                 }
             }
-            return empty
+            return try empty.subtracting(records.otherTransactions(of: holdings).map(\.holding))
         }
     }
 
@@ -141,10 +143,14 @@ final class HoldingChecks: Sendable {
             (try $0.book(of: holding), try $0.wallets(on: holding.chain.network, at: [holding.address.bytes]).first)
         }
         let wallet = round.watch.wallet(String(decoding: owner?.data ?? [], as: UTF8.self))
-        let sweeps = try await chain.paying.sweeps(of: holding, wallet: wallet, readAfter: round.began)
+        let logged = try await chain.paying.sweeps(of: holding, wallet: wallet, readAfter: round.began)
+        let others = try await otherTransactions(of: holding, in: round)
+        let unbooked = others.compactMap(\.outflow).filter(stored.lacks(outflow:))
+        let sweeps = logged + unbooked.map(LoggedSweep.init)
+        let seen = events + unbooked.filter { outflow in !events.contains { $0.transaction == outflow.transaction } }
         func explain(_ book: HoldingBook, _ depth: Explanation.Depth) async throws -> HoldingBook {
             let explanation = Explanation(
-                of: book, balance: balance, round: events, sweeps: sweeps, terms: terms, depth: depth)
+                of: book, balance: balance, round: seen, sweeps: sweeps, terms: terms, depth: depth)
             // Each attempt asks the next node, but an operator has accepted the difference that the last one showed.
             let node = book.status.trouble.map { $0.isAccepted ? $0.failures - 1 : $0.failures } ?? 0
             let walk = Walk(
@@ -154,11 +160,33 @@ final class HoldingChecks: Sendable {
             return try await advance(walk, of: holding, in: round)
         }
         var book = stored
-        if !book.agrees(with: balance, sweeps: sweeps, terms: terms) {
+        if !unbooked.isEmpty || !book.agrees(with: balance, sweeps: sweeps, terms: terms) {
             book = try await explain(book, depth == .full ? .usual : depth)
+        }
+        for (other, outflow) in others where other.hasEnded(as: outflow, in: book, by: round.final.time) {
+            try await context.journal.write(in: round.watch.term) { try $0.noteEnd(of: other, by: balance.block) }
         }
         guard depth == .full, book.status.holdsMoney, walks.withLock({ $0[holding] == nil }) else { return }
         _ = try await explain(book, .full)
+    }
+
+    /// With what each has taken in a final block.
+    private func otherTransactions(
+        of holding: TokenHolding, in round: Round
+    ) async throws -> [(other: OtherTransaction, outflow: HoldingTransfer?)] {
+        var found: [(other: OtherTransaction, outflow: HoldingTransfer?)] = []
+        for other in try await context.journal.read({ try $0.otherTransactions(of: [holding]) }) {
+            let reading = await round.source.transfers(of: holding, in: other.id, near: round.final.number)
+            switch reading {
+            // Its block isn't final yet.
+            case .failure(.lagging): continue
+            case .failure(.pruned): found.append((other, nil))
+            case .failure(.failed), .success:
+                found.append(
+                    (other, try HoldingTransfer.netted(reading.required()).first { $0.direction == .outgoing }))
+            }
+        }
+        return found
     }
 
     // MARK: Reading history

@@ -45,7 +45,8 @@ struct LoggedPayments: Sendable {
     private var extract = LogExtract()
     private var reader = SignatureReader()
 
-    /// - Parameter addsSweeps: whether the tokens' sweeps of all other addresses count too.
+    /// - Parameter addsSweeps: whether the tokens' sweeps of all other addresses count too, and, without their IDs, all
+    ///   other transactions that may move a token.
     init(accounts: [Account], caller: String? = nil, addsSweeps: Bool = false) {
         self.addsSweeps = addsSweeps
         self.accounts = accounts
@@ -102,6 +103,7 @@ struct LoggedPayments: Sendable {
         guard let payer = entry.payer, let hash = entry.transactionID else { return }
         let sweep = addsSweeps ? Self.sweep(in: signature, from: payer) : nil
         guard let account = sweep?.account ?? accounts.first(where: { $0.matches(payer) }) else {
+            if addsSweeps { addOtherTransaction(signature, hash, from: payer) }
             return addSignature(ofOtherAddress: entry)
         }
         let nonce = account.network == .ethereum ? entry.nonce : nil
@@ -127,6 +129,21 @@ struct LoggedPayments: Sendable {
                 logged.amount = shown?.money
                 logged.units = plain?.amount
                 logged.token = plain?.asset.flatMap { $0 == Movement.coin ? nil : $0 }
+            })
+    }
+
+    private mutating func addOtherTransaction(_ signature: SignedOperation, _ hash: String, from payer: PayingAccount) {
+        let movesOnlyCoins = signature.actions.allSatisfy {
+            $0.action == .memo || $0.action == .pay && $0.asset == Movement.coin
+        }
+        guard !movesOnlyCoins, let address = payer.address, let network = Network(named: payer.chain) else { return }
+        extract.signatures.append(
+            RecoveredSignature { logged in
+                logged.chainID = payer.chainID ?? network.name
+                logged.from = address
+                logged.time = signature.entry.time
+                logged.transaction = hash
+                logged.token = Self.plainPayment(in: signature.actions, on: network)?.asset
             })
     }
 

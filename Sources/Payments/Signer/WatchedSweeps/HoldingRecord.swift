@@ -118,6 +118,8 @@ struct HoldingRecord: Sendable {
     var payments: [HoldingPayment] = []
     /// The log's signatures of this address, for any token, that its engine doesn't have yet.
     var unimported: [RecoveredSignature] = []
+    /// Whether an ``OtherTransaction`` may have replaced the book's money with an equal deposit.
+    var hasOtherTransaction = false
 
     /// For the book. A sweep with an unknown outcome is open until the book's balance covers it.
     func sweeps(besides id: String? = nil) -> [LoggedSweep] {
@@ -161,6 +163,7 @@ struct HoldingRecord: Sendable {
         case .unexplained: return SweepCap(amount: .zero, cause: .unexplained)
         case .awaitingSweep: return SweepCap(amount: .zero, cause: .earlierSweep)
         case .amount(let amount):
+            if hasOtherTransaction { return SweepCap(amount: .zero, cause: .earlierSweep) }
             if let balance, let verified = book.status.verified, balance < verified.amount {
                 return SweepCap(amount: .zero, cause: .earlierSweep)
             }

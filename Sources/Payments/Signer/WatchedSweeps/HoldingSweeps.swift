@@ -87,6 +87,7 @@ extension ChainService {
             let logged = try records.loggedSweeps(from: holding.address, on: holding.chain)
             var record = HoldingRecord(book: try records.book(of: holding))
             record.unimported = logged.filter { !$0.isImported }.map(\.signature)
+            record.hasOtherTransaction = try !records.otherTransactions(of: [holding]).isEmpty
             guard let account = try records.account(of: holding) else { return record }
             let recent: [Payment<Family>] = try records.latestPayments(of: account.number, limit: Self.mostPayments)
             let open: [Payment<Family>] = try records.openPayments(of: account.number)
