@@ -22,6 +22,7 @@ struct ServedChains: Sendable {
     let journal: @Sendable () async -> Journal
     /// nil until then.
     let journalIfOpen: @Sendable () async -> Journal?
+    let watchedType: WatchedType
 
     init(_ options: SignerOptions, accounts: Accounts, monitor: Monitor) async throws {
         let (client, state, logger) = (accounts.client, options.sending.state, monitor.logger)
@@ -31,6 +32,7 @@ struct ServedChains: Sendable {
             let late = LateJournal(at: state, clock: clock, logger: logger)
             journal = late.opened
             journalIfOpen = { await late.ifOpen() }
+            watchedType = WatchedType(at: state, clock: clock) { await late.ifOpen() }
             return
         }
         var payers: [[Payer]] = []
@@ -41,6 +43,7 @@ struct ServedChains: Sendable {
         do { try journal.requireOwnDatabase() } catch { throw CommandFailure.failed(error.sentence, hint: error.hint) }
         let readings = LogReadings(clock: clock)
         let sweepLog = SweepLog(journal: journal, readings: readings, client: client, options: options.sending)
+        let watchedType = WatchedType(at: state, clock: clock) { journal }
         let rules = VerifiedRules(
             client: client, directory: Self.rulesDirectory(options.sending, journal), clock: clock)
         let doubts = RecipientDoubts(rules: rules, client: client, journal: journal, clock: clock)
@@ -51,8 +54,8 @@ struct ServedChains: Sendable {
                 on: each.chain ?? options.chainID.map(ChainName.init))
             let context = ChainContext(
                 nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, sweepLog: sweepLog,
-                rules: rules, doubts: doubts, monitor: paymentMonitor, options: options.sending, caller: caller,
-                clock: clock)
+                watchedType: watchedType, rules: rules, doubts: doubts, monitor: paymentMonitor,
+                options: options.sending, caller: caller, clock: clock)
             return switch nodes.network.family {
             case .solana: ChainPayments(SolanaService(context: context))
             case .tron: ChainPayments(TronService(context: context))
@@ -63,6 +66,7 @@ struct ServedChains: Sendable {
             chains: chains, journal: journal, readings: readings, monitor: paymentMonitor, caller: caller, clock: clock)
         firstEVM = chains.lazy.compactMap { $0 as? ChainPayments<EVMService> }.first
         self.rules = rules
+        self.watchedType = watchedType
         self.journal = { journal }
         journalIfOpen = { journal }
     }

@@ -92,7 +92,8 @@ package struct Signer: Sendable {
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
         wallets = WalletProxy(
             client: client, wallets: ServedWallets(all: options.wallets, rules: rules), accounts: accounts,
-            chain: chain, signedIDs: SignedIDs(journal: served.journal, payments: served.payments))
+            chain: chain, signedIDs: SignedIDs(journal: served.journal, payments: served.payments),
+            watchedType: served.watchedType)
         budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNodes()
         try await deposits?.checkSetup()

@@ -5,11 +5,13 @@
 import shutil
 
 import pytest
+from bookkeeping import PAYOUTS
 from calls import entries
 from deposit_watch import ROUND
 from evm import DOLLAR
 from evm_chain import GWEI, unhex
 from ledgers import TOKEN, Solana, Tron
+from signer_process import running_signer
 
 
 def pass_rounds(watch, count=4):
@@ -126,6 +128,54 @@ def test_another_journal_sweeps_a_watched_wallet_only_on_purpose(watch):
     assert business.sweep("--data 2 --state other", "ETH")["2"]["state"] == "swept"
     assert dollars(watch, 1) == 20
     assert business.sweep("--data 1 --state other --uncredited")["1"]["payment"]["quantity"] == "20"
+
+
+def test_a_move_that_another_journal_accepted_before_the_first_watched_sweep_is_not_signed(watch):
+    business, own = watch.business, watch.state
+    for number in 1, 2:
+        watch.ledger.deposit(business.deposit_address(number), coins=1)
+    watch.pay(2, 20)
+    business.run("renclave freeze --as carol --yes")
+    other = own.with_name("other")
+    waiting = business.sweep(f"--data 2 --state {other} --timeout 0", code=1)["2"]["payment"]
+    business.run("for name in alice bob; do renclave unfreeze --as $name --yes; done")
+    until_swept(watch, credit(watch.start(sweep_at=10), 1, 30))
+    watch.kill()
+    watch.state = other
+    watch.signer = watch.plain_signer()
+    path = f"payments/{waiting['id']}"
+    until(watch, "it is rejected", lambda: watch.signer.ask(path)[1]["state"] == "rejected")
+    assert "--uncredited" in watch.signer.ask(path)[1]["explanation"] and dollars(watch, 2) == 20
+    watch.kill()
+    assert business.sweep(f"--data 2 --state {other} --uncredited")["2"]["state"] == "swept"
+
+
+@pytest.mark.both_stores
+def test_sign_moves_no_deposit_without_a_node_or_without_a_readable_journal(watch):
+    business = watch.start().business
+    watch.receive(1, 5)
+    watch.kill()
+    request = {"seed_type": "deposit", "seed_data": "1", "chain": "ethereum", "to_wallet": {"wallet_name": "hot"},
+               "transaction": watch.ledger.unsigned(business.deposit_address(1), business.hot, 5 * DOLLAR)}
+
+    def outcome(state, options=""):
+        with running_signer(business.trial, business.instance.url, "hot", *PAYOUTS.split(), *options.split(),
+                            RENCLAVE_SIGNER_STATE=str(state)) as signer:
+            return signer.ask("sign", request)[1].get("reason", "signed")
+
+    assert outcome(watch.database or watch.state) == "not_permitted"
+    if not watch.database:
+        watch.journal.write_text("damaged")
+        assert [outcome(watch.state, options) for options in ("", business.node)] == ["journal_unavailable"] * 2
+        assert outcome(watch.state.with_name("unused")) == "signed"
+
+
+def test_send_from_a_deposit_wallet_points_to_sweep(watch):
+    business = watch.business
+    watch.ledger.deposit(business.deposit_address(1), dollars=5, coins=1)
+    said = business.run(f"renclave send 5 {watch.ledger.token} --to {business.hot} --id 1 --type deposit --data 1 "
+                        f"{business.node} {PAYOUTS} --yes", 1).stderr
+    assert "renclave sweep" in said and "specify it in to_wallet" not in said
 
 
 def test_a_sweep_by_hand_says_that_it_waits_for_the_end_of_a_freeze(watch):

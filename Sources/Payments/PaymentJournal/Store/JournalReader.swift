@@ -3,6 +3,7 @@
 
 import Glibc
 import Logging
+import NIOPosix
 import QuotedText
 package import Session
 package import SignerAPI
@@ -51,6 +52,29 @@ package struct JournalReader: Sendable {
                 database = copy
             }
             return try database.transaction(writes: false) { try work(Records(database: database)) }
+        }
+    }
+
+    /// Runs the work on a thread that may block, and takes no lock that a signer needs.
+    ///
+    /// - Returns: nil without a journal, or if that is too old to have watched deposits.
+    package static func readWatch<Value: Sendable>(
+        at location: JournalLocation, _ work: @escaping @Sendable (Records) throws -> Value?
+    ) async throws -> Value? {
+        do {
+            return try await NIOThreadPool.singleton.runIfActive { () throws -> Value? in
+                let database: any Database
+                switch location {
+                case .folder(let path):
+                    guard JournalFolder(path: path).mayHaveFile else { return nil }
+                    database = try JournalFile.openToRead(in: JournalFolder(path: path))
+                case .postgres(let url): database = try PostgresDatabase.open(url, writes: false)
+                }
+                guard try database.hasTable("deposit_watch") else { return nil }
+                return try database.transaction(writes: false) { try work(Records(database: database)) }
+            }
+        } catch let fault as JournalFault {
+            throw SignerError(.journalUnavailable, "The journal \(fault.words).", hint: fault.hint)
         }
     }
 

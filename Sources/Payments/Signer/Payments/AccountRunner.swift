@@ -197,7 +197,8 @@ final class AccountRunner<Service: ChainService>: Sendable {
         guard state.engine == nil else { return }
         let (address, ledger, deposit) = (payer.address.bytes, service.newLedger, payer.depositWallet)
         let term = try context.journal.claim(payer.address, on: chain)
-        let isWatched = payer.isDeposit ? try await context.sweepLog.watches(payer.wallet.origin, isOwn: false) : false
+        let isWatched =
+            payer.isDeposit ? try await context.watchedType.covers(payer.wallet.origin, isOwn: false) : false
         let (row, book) = try await context.journal.write(in: term) { records in
             let row = try records.account(address, on: chain.id, startingWith: ledger)
             if let deposit {

@@ -24,6 +24,7 @@ struct ChainContext: Sendable {
     let journal: Journal
     let readings: LogReadings
     let sweepLog: SweepLog
+    let watchedType: WatchedType
     let rules: VerifiedRules
     let doubts: RecipientDoubts
     let monitor: PaymentMonitor

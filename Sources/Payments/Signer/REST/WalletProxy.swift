@@ -20,6 +20,7 @@ struct WalletProxy: Sendable {
     let accounts: Accounts
     let chain: ChainIdentity
     let signedIDs: SignedIDs
+    let watchedType: WatchedType
 
     private let keys = WalletCalls.answer
 
@@ -209,11 +210,14 @@ struct WalletProxy: Sendable {
         func text(_ name: String) throws -> String? {
             try members.first { $0.name == name }?.value?.node(named: name).string()
         }
-        guard let sweepLog = signedIDs.payments?.chains.first?.context.sweepLog,
-            let type = try text(WalletCalls.source.seedType.name)
-        else { return }
+        guard let type = try text(WalletCalls.source.seedType.name) else { return }
         let origin = try WalletSource(seedType: type, seedData: text(WalletCalls.source.seedData.name)).origin
-        guard try await sweepLog.watches(origin, isOwn: isOwn, isFresh: false) else { return }
+        do {
+            guard try await watchedType.covers(origin, isOwn: isOwn, isFresh: false) else { return }
+        } catch  where isOwn {
+            // The wallets that the signer was started with sign without a journal.
+            return
+        }
         let refusal = SignerError.watchedWallet
         throw RequestError(.notPermitted, message: refusal.sentence, hint: refusal.hint)
     }

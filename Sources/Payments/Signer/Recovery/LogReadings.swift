@@ -133,7 +133,7 @@ extension ChainContext {
     /// A deposit address reads no log, unless it's watched.
     func report(_ demand: LogDemand, for payer: Payer, on chain: ChainName) async -> LogReport {
         if payer.isDeposit {
-            let isWatched = (try? await sweepLog.watches(payer.wallet.origin, isOwn: false)) ?? true
+            let isWatched = (try? await watchedType.covers(payer.wallet.origin, isOwn: false)) ?? true
             return isWatched ? await sweepLog.report(demand) : LogReport()
         }
         return await readings.report(demand, for: AccountName(chain: chain, address: payer.address), in: journal.term)

@@ -13,8 +13,8 @@ import Timing
 /// The one reading of the audit log that all deposit addresses share, from one ``Bookmark``.
 ///
 /// A journal that has watched stores each sweep that it lacks, until ``PayingChain/settledRecord(of:from:)`` imports
-/// it. Any other journal only learns which seed types someone watches. It doesn't use the ``LogFollower``, because
-/// payments would have to wait for its first reading.
+/// it, and each `OtherTransaction` of a watched address. Any other journal only learns which seed types someone
+/// watches. It doesn't use the ``LogFollower``, because payments would have to wait for its first reading.
 actor SweepLog {
     private struct Reading {
         let term: Term
@@ -23,8 +23,8 @@ actor SweepLog {
         let result: Result<Bookmark, SignerError>
     }
 
-    /// Of the knowledge that a journal hasn't watched.
-    private static let lifetimeOfType = Duration.seconds(60)
+    /// Of the knowledge that no one else watches, so that the signatures of a job share their readings.
+    private static let lifetimeOfReading = Duration.seconds(5)
 
     private let journal: Journal
     private let readings: LogReadings
@@ -33,7 +33,8 @@ actor SweepLog {
     private var last: Reading?
     /// Of the last reading for watched addresses that has succeeded.
     private var readTerm: Term?
-    private var knownType: (type: String?, term: Term?, time: Instant)?
+    /// The wallets that a job of this process has been told to sweep, whoever watches them.
+    private var overridden: Set<WalletOrigin> = []
     private var isReading = false
     private var waiters: [CheckedContinuation<Void, Never>] = []
 
@@ -45,39 +46,21 @@ actor SweepLog {
 
     private var now: Instant { readings.clock.instant }
 
-    // MARK: Which wallets are watched
-
-    /// nil unless the journal has watched.
-    ///
-    /// - Parameter isFresh: false spares an ordinary payment the journal's round trip, and lets the `sign` call work
-    ///   while the journal is down.
-    func watchedType(isFresh: Bool = true) async throws -> String? {
-        let term = journal.term
-        if let knownType, knownType.term == term {
-            if knownType.type != nil || !isFresh && now < knownType.time + Self.lifetimeOfType { return knownType.type }
-        }
-        guard isFresh || journal.isUsable else { return knownType?.type }
-        let type = try await journal.read { try $0.watchedSeedType() }
-        knownType = (type, term, now)
-        return type
-    }
-
-    /// Whether only credited money may leave the wallet. That holds for the whole seed type, because the backend's next
-    /// `highest` can add any number, and a restart any file.
-    ///
-    /// - Parameter isOwn: whether the signer pays from it. Then it must have a number, or be in the file of deposits.
-    func watches(_ origin: WalletOrigin?, isOwn: Bool, isFresh: Bool = true) async throws -> Bool {
-        guard let origin, try await watchedType(isFresh: isFresh)?.utf8.elementsEqual(origin.type.utf8) == true else {
-            return false
-        }
-        let data = Array(origin.data.utf8)
-        if !isOwn || StoredWallet.number(in: data) != nil { return true }
-        return try await journal.read { try $0.hasWallet(withData: data) }
-    }
+    // MARK: Other watchers
 
     /// Whether the log shows a sweep of credited deposits. It throws only if this journal has never read the log.
     func showsWatcher(ofType type: String) async throws -> Bool {
         try await read(after: now, isWatching: false).watchedWords.contains(SweepNote.word(ofType: type))
+    }
+
+    /// For a job with `uncredited`.
+    func overrideWatchers(of wallets: [WalletOrigin]) { overridden.formUnion(wallets) }
+
+    /// Whether a move that this journal has accepted must stay unsigned, because another has watched since.
+    func forbidsMove(from wallet: WalletOrigin) async throws -> Bool {
+        guard !overridden.contains(wallet) else { return false }
+        let bookmark = try await read(after: now - Self.lifetimeOfReading, isWatching: false)
+        return bookmark.watchedWords.contains(SweepNote.word(ofType: wallet.type))
     }
 
     // MARK: Readings for watched addresses
@@ -134,7 +117,9 @@ actor SweepLog {
             [journal] page in
             guard !page.signatures.isEmpty else { return }
             try await journal.write(in: term) { records in
-                try records.add(loggedSweeps: records.unknown(in: LogExtract(signatures: page.signatures)).signatures)
+                let sweeps = LogExtract(signatures: page.signatures.filter { $0.id != nil })
+                try records.add(loggedSweeps: records.unknown(in: sweeps).signatures)
+                try records.add(otherTransactions: page.signatures.filter { $0.id == nil })
             }
         }
         if let failure = reading.failure, isWatching || stored.position == nil {

@@ -17,7 +17,7 @@ extension SweepRoute {
     var isWatched: Bool {
         get async throws {
             guard asset.contract != nil else { return false }
-            return try await sweepLog.watchedType()?.utf8.elementsEqual(seedType.utf8) == true
+            return try await chain.context.watchedType.name()?.utf8.elementsEqual(seedType.utf8) == true
         }
     }
 
@@ -30,9 +30,12 @@ extension SweepRoute {
                 message: "This journal watches these wallets, so it sweeps only credited deposits. Nothing was swept.",
                 hint: "have the backend credit them, and omit --uncredited")
         }
-        guard asset.contract != nil, !order.movesUncredited, try await sweepLog.showsWatcher(ofType: seedType) else {
-            return
+        guard asset.contract != nil else { return }
+        if order.movesUncredited {
+            let wallets = order.deposits.compactMap { WalletSource(seedType: seedType, seedData: $0).origin }
+            return await sweepLog.overrideWatchers(of: wallets)
         }
+        guard try await sweepLog.showsWatcher(ofType: seedType) else { return }
         throw RequestError(
             .notPermitted, field: "uncredited",
             message: "The audit log shows that a signer watches the wallets of type \(seedType.quoted), and this "
@@ -60,7 +63,8 @@ extension SweepRoute {
     }
 
     private func holding(of deposit: Payer) async throws -> TokenHolding? {
-        guard let token = asset.contract, try await sweepLog.watches(deposit.wallet.origin, isOwn: !deposit.isDeposit)
+        guard let token = asset.contract,
+            try await chain.context.watchedType.covers(deposit.wallet.origin, isOwn: !deposit.isDeposit)
         else { return nil }
         return TokenHolding(chain: names.chain, address: deposit.address, token: token)
     }
