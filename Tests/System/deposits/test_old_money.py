@@ -4,6 +4,7 @@
 
 import contextlib
 import datetime
+import json
 import sqlite3
 
 from evm import DOLLAR
@@ -54,6 +55,7 @@ def test_an_address_is_swept_again_after_people_have_moved_a_held_deposit(watch)
     watch.kill()
     assert business.sweep("--data 1 --state other --uncredited")["1"]["payment"]["quantity"] == "20"
     watch.restart()
+    watch.hold(held)  # each start offers it again
     later = watch.credit(watch.receive(1, 30)["id"])["id"]
     watch.until("it is swept", lambda: watch.deposit(later)["state"] == "swept")
     assert (watch.deposit(held)["state"], watch.ledger.dollars(business.hot)) == ("held", 50 * DOLLAR)
@@ -70,10 +72,16 @@ def test_the_journal_cannot_make_a_backend_book_what_its_own_scanner_has_booked(
         with contextlib.closing(sqlite3.connect(watch.journal)) as journal, journal:
             journal.execute("UPDATE deposits SET state = ?", [state])
         page = watch.page(state=state)
-        assert (page["deposits"], page.get("unverified")) == ([], [name] if state == "received" else None)
+        assert (page["deposits"], page.get("unverified")) == ([], [name])
     assert watch.status()["unverified"] == 1 and watch.deposit(name)["state"] == "held"
     watch.run(f"deposits release {name} --yes")
     assert offered(watch) == [(1, "100")] and watch.status()["unverified"] == 0
+
+    # A backend that was restored from before this booking must miss it.
+    watch.credit(name)
+    assert watch.page(state="credited")["unverified"] == [name]
+    shown = json.loads(watch.run("deposits --json").stdout)
+    assert ([each["id"] for each in shown["deposits"]], shown["unverified"]) == ([name], [])
 
 
 def test_a_remainder_can_be_accepted_although_each_node_shows_another(watch, stack):

@@ -66,16 +66,16 @@ extension Deposits: DepositService {
     func deposits(_ selection: DepositSelection) async throws -> ListedDeposits {
         let watch = try await wallets.watch()
         if let highest = selection.highest { try await wallets.hear(highest: highest, in: watch) }
-        let (rows, began) = try await journal.read { (try $0.deposits(selection), try $0.watch()?.began) }
+        let rows = try await journal.read { try $0.deposits(selection) }
         var page = ListedDeposits()
         if rows.count >= selection.limit { page.next = rows.last?.cursor.text }
         // A restored backend books these lists, and nothing offers their deposits again.
         let isOfCredited = [.credited, .swept].contains(selection.state)
         let isReread = isOfCredited && selection.number == nil && selection.transaction == nil
-        // Its own scanner has booked what is older than --deposits-since, unless that has been moved.
+        // Only its own table tells whether it has booked an older deposit under this ID, or under its scanner's.
         let start = isReread ? wallets.options.since.milliseconds : .min
         let stored = rows.filter { $0.deposit.time >= start }
-        let doubtful = rows.filter { $0.deposit.time < start && $0.deposit.time >= began?.milliseconds ?? 0 }
+        let doubtful = rows.filter { $0.deposit.time < start }
         if !doubtful.isEmpty { page.unverified = doubtful.map(\.deposit.id.description) }
         let found = await parts.concurrentMap { part in
             await self.verdicts(on: stored, of: part, isQueue: selection.state == .received, in: watch)

@@ -69,7 +69,7 @@ package struct ListedDeposits: APIObject {
             "Pass this as `after`, also if this page is empty. Absent on the last page. Begin each poll without it."),
         Member(
             \.unverified, "unverified", List(Text()).optional,
-            "The IDs that this page leaves out, because the signer can't confirm them with the enclave and a node."),
+            "The IDs that this page leaves out: unconfirmed ones, and credited ones from before `--deposits-since`."),
         Member(\.scans, "scans", List(Nested<ReportedScan>()), "How far each chain has been read."),
     ]
 

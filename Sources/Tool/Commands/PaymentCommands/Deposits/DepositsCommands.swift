@@ -109,7 +109,7 @@ struct DepositsListCommand: LongCommand {
                 let selection = DepositSelection(
                     state: state, number: number, transaction: transaction.flatMap(ChainName.transactionID(in:)),
                     limit: Int64(limit + 1 - listing.count))
-                let (found, unverified) = try await service.allDeposits(selection)
+                let (found, unverified) = try await Self.deposits(selection, from: service)
                 // A deposit's state can change between two calls.
                 let ids = Set(found.map(\.id))
                 listing.found = listing.found.filter { !ids.contains($0.id) } + found
@@ -119,6 +119,19 @@ struct DepositsListCommand: LongCommand {
             listing.refusal = refusal
         }
         return listing
+    }
+
+    /// The lists that a backend books have only the IDs of the deposits from before `--deposits-since`.
+    private static func deposits(
+        _ selection: DepositSelection, from service: any DepositService
+    ) async throws -> (found: [ReportedDeposit], unverified: [String]) {
+        let listed = try await service.allDeposits(selection)
+        guard selection.state == .credited || selection.state == .swept else { return listed }
+        var (older, unverified) = ([ReportedDeposit](), [String]())
+        for id in listed.unverified {
+            if let deposit = try? await service.deposit(id) { older.append(deposit) } else { unverified.append(id) }
+        }
+        return (older + listed.found, unverified)
     }
 }
 
