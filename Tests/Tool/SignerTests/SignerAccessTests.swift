@@ -50,6 +50,9 @@ struct SignerAccessTests {
         #expect(refusal(of: line, token: "other") == .badToken)
     }
 
+    @Test("a refusal says that each role has calls for deposits", arguments: SignerRole.allCases)
+    func abilities(role: SignerRole) { #expect(role.abilities.contains("deposits")) }
+
     @Test("only a client that may pay counts as the backend", arguments: SignerRole.allCases)
     func backend(role: SignerRole) {
         #expect(SignerAccess.Pass.role(role).mayPay == (role == .pay))

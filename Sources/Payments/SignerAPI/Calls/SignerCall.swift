@@ -12,9 +12,9 @@ package enum SignerRole: String, CaseIterable, Sendable {
     /// For messages.
     package var abilities: String {
         switch self {
-        case .pay: "sign, and view, make or cancel payments"
-        case .read: "view payments and balances"
-        case .repair: "view, cancel or repair payments"
+        case .pay: "sign, take deposits, and view, make or cancel payments"
+        case .read: "view payments, deposits and balances"
+        case .repair: "view, cancel or repair payments, and view, release or repair deposits"
         }
     }
 }
