@@ -237,6 +237,7 @@ struct DepositRowsTests {
             for number in old {
                 let id = try records.book(100, for: number, in: number)
                 _ = try records.decide(number % 2 == 0 ? .credit : .hold, on: id, at: now)
+                _ = try records.account(holding(number).address.bytes, on: "\(number % 2 + 1)", startingWith: "")
             }
             funded.note(changed: Set(old.map { holding($0).address.bytes }))
             try await funded.update(for: [token], on: chain) { try $0(records) }
@@ -251,6 +252,7 @@ struct DepositRowsTests {
             #expect(try records.unexplainedHoldings(of: [token], on: chain, limit: 9).count == 0)
             _ = try records.decide(.credit, on: id, at: now)
             #expect(try records.movable(atLeast: 500) == [])
+            #expect(try records.accounts(at: [holding(11).address, holding(10).address]).map(\.number) == [1, 2])
             steps.append(try database.steps() - before)
         }
         #expect(steps[0] > 0 && steps[1] < steps[0] + 100, "each old row would take several")

@@ -60,8 +60,15 @@ extension Records {
         guard !addresses.isEmpty else { return [] }
         let marks = addresses.map { _ in "?" }.joined(separator: ", ")
         let values: [any ColumnValue] = addresses.map { $0.bytes }
-        return try database.run("SELECT * FROM accounts WHERE address IN (\(marks)) ORDER BY number", values)
-            .map(AccountRow.init)
+        // The index begins with the chain, so the query steps from each chain to the next.
+        let sql = """
+            SELECT * FROM accounts WHERE address IN (\(marks)) AND chain_id IN (
+                WITH RECURSIVE chains (id) AS (
+                    SELECT min(chain_id) FROM accounts UNION ALL
+                    SELECT (SELECT min(chain_id) FROM accounts WHERE chain_id > id) FROM chains WHERE id IS NOT NULL)
+                SELECT id FROM chains)
+            """
+        return try database.run(sql, values).map(AccountRow.init).sorted { $0.number < $1.number }
     }
 
     /// Those that need an engine at startup.
