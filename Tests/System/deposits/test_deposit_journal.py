@@ -48,7 +48,7 @@ def test_the_webhook_gets_only_a_deposits_id_and_a_backend_that_refuses_it_still
 def test_a_move_and_a_backup_keep_every_deposit_with_its_state_and_its_events(watch, postgres):
     watch.start()
     watch.credit(watch.receive(1, 100)["id"])
-    held = watch.hold(watch.receive(2, 200)["id"])["id"]
+    watch.hold(watch.receive(2, 200)["id"])
     watch.receive(2, 300)
     before = watch.deposits(), events(watch)
     assert [each["state"] for each in before[0]] == ["credited", "held", "received"]
@@ -58,8 +58,7 @@ def test_a_move_and_a_backup_keep_every_deposit_with_its_state_and_its_events(wa
     watch.business.run(f"renclave payments backup {backup} --state {watch.database}")
     assert rows(backup) == rows(watch.journal)
     watch.restart()
-    watch.hold(held)  # each start offers it again
-    assert (watch.deposits(), events(watch)[:len(before[1])]) == before
+    assert (watch.deposits(), events(watch)) == before
     assert [each["quantity"] for each in watch.deposits(number=2, limit=1)] == ["200", "300"]
 
 

@@ -55,7 +55,6 @@ def test_an_address_is_swept_again_after_people_have_moved_a_held_deposit(watch)
     watch.kill()
     assert business.sweep("--data 1 --state other --uncredited")["1"]["payment"]["quantity"] == "20"
     watch.restart()
-    watch.hold(held)  # each start offers it again
     later = watch.credit(watch.receive(1, 30)["id"])["id"]
     watch.until("it is swept", lambda: watch.deposit(later)["state"] == "swept")
     assert (watch.deposit(held)["state"], watch.ledger.dollars(business.hot)) == ("held", 50 * DOLLAR)

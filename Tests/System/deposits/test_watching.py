@@ -133,22 +133,21 @@ def test_an_equal_outflow_that_the_quorum_has_signed_hides_no_deposit(any_watch)
     assert offered(watch) == [(1, "100"), (1, "100"), (2, "50")] and watch.status()["unexplained"] == 0
 
 
-def test_a_restored_journal_offers_its_holds_again_unless_the_node_has_pruned_them(watch):
+def test_a_restart_keeps_holds_and_a_restore_offers_them_again_unless_the_node_has_pruned_them(watch):
     pruned = watch.start().receive(1, 10)
     watch.hold(pruned["id"])
     watch.ledger.forget_history()
     deposit = watch.receive(2, 20)
     watch.hold(deposit["id"])
-    watch.kill()
-    shutil.copytree(watch.state, backup := watch.state.with_name("backup"))
-    watch.restart()
-    watch.credit(deposit["id"])
-    watch.kill()
-    shutil.rmtree(watch.state)
-    shutil.move(backup, watch.state)
+    watch.business.run(f"renclave payments backup {(backup := watch.state.with_name('backup'))} --state {watch.state}")
     watch.restart()
     watch.round()
-    assert watch.received() == [deposit] and watch.status()["held"] == 1
+    assert not watch.received()
+    watch.credit(deposit["id"])
+    watch.kill()
+    shutil.move(backup, watch.journal)
+    watch.restart()
+    assert watch.until("it is offered", watch.received) == [deposit] and watch.status()["held"] == 1
     watch.hold(deposit["id"])
     watch.round()
     assert not watch.received()
@@ -185,7 +184,7 @@ def test_whoever_writes_to_the_journal_gets_neither_an_address_nor_a_deposit_pas
         watch.round()
         assert real in watch.received()
         for each in watch.received()[2:]:
-            watch.credit(each["id"])
+            watch.hold(each["id"])
 
     tamper(watch, "UPDATE deposit_wallets SET address = ? WHERE customer = 4", unhex(thief))
     assert watch.address(4) == watch.business.deposit_address(4)

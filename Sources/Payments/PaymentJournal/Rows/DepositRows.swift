@@ -80,13 +80,25 @@ extension Records {
         return try database.run(sql, values + [selection.limit]).map(StoredDeposit.init)
     }
 
-    /// The held deposits from this time on that keep money on their addresses.
-    package func holds(on chain: ChainName, since start: Moment) throws -> [StoredDeposit] {
+    /// For a journal that has gone back. The backend may have credited its held deposits since.
+    package func doubtHolds() throws {
+        try database.queue("UPDATE deposits SET since_ms = 0 WHERE state = 'held' AND is_open", [])
+    }
+
+    /// Some of those that ``doubtHolds()`` has marked.
+    package func doubtedHolds(on chain: ChainName, limit: Int) throws -> [StoredDeposit] {
         let sql = """
-            SELECT * FROM deposits INDEXED BY deposits_in_state
-            WHERE state = 'held' AND time_ms >= ? AND chain_id = ? AND is_open
+            SELECT * FROM deposits INDEXED BY unfinished_deposits
+            WHERE chain_id = ? AND \(DepositSchema.unfinished) AND state = 'held' AND since_ms = 0 LIMIT ?
             """
-        return try database.run(sql, [start, chain.id]).map(StoredDeposit.init)
+        return try database.run(sql, [chain.id, Int64(limit)]).map(StoredDeposit.init)
+    }
+
+    /// Does nothing if the backend has decided meanwhile.
+    package func endDoubt(about id: DepositID, releasing releases: Bool, at now: Moment) throws {
+        guard try deposit(id)?.deposit.state == .held else { return }
+        try database.queue("UPDATE deposits SET since_ms = ? WHERE id = ?", [now, id])
+        if releases { _ = try decide(.release, on: id.description, at: now) }
     }
 
     /// Credits, holds or releases a deposit, and adds its event.

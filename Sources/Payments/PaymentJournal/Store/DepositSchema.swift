@@ -34,7 +34,7 @@ enum DepositSchema {
         CREATE INDEX holdings_by_movable ON holdings (chain_id, token, movable, address) WHERE movable IS NOT NULL;
         """
 
-    /// `since_ms` is when a deposit got its present state.
+    /// `since_ms` is when a deposit got its present state. It's 0 for a hold that a restore has put in doubt.
     private static let deposits = """
         CREATE TABLE deposits (
             id bytea NOT NULL PRIMARY KEY, chain_id text NOT NULL, address bytea NOT NULL, token bytea NOT NULL,

@@ -25,7 +25,7 @@ actor DepositScan {
         /// The holdings with events, and those that are due.
         case changes
         case suspects
-        /// Those from before this term.
+        /// Those of a journal that has gone back.
         case holds
         case walks
         /// The wallets that a backend has asked for, on a chain without events.
@@ -42,8 +42,6 @@ actor DepositScan {
         var position: ScanPosition
         /// As the journal has it.
         var stored: ScanPosition?
-        /// Those that ``Job/holds`` has yet to offer; nil until it has listed them.
-        var holds: [StoredDeposit]?
         var walletCount = 0
         /// They only save calls: the journal has their holdings as due.
         var events: [TokenHolding: [HoldingTransfer]] = [:]
@@ -146,7 +144,7 @@ actor DepositScan {
         return Memory(
             term: round.watch.term, repairCount: repairCount,
             reading: EventReading(journal: journal, hasDepth: options.depths[name] != nil), position: position,
-            stored: stored, holds: earlier?.holds)
+            stored: stored)
     }
 
     /// - Returns: the jobs for the next turn; nil at the end of the round.
@@ -239,8 +237,7 @@ actor DepositScan {
             if !holdings.isEmpty { note(try await checks.compare(holdings, depth: .full, in: round)) }
             return false
         case .holds:
-            memory.holds = try await offerAgain(memory.holds, in: round)
-            return false
+            return try await offerDoubtedHolds(in: round)
         case .walks:
             note(await checks.continueWalks(in: round))
             return false
@@ -263,24 +260,36 @@ actor DepositScan {
         }
     }
 
-    /// Nothing shows that a journal is a backup, whose holds the backend may have credited since. So each term asks the
-    /// backend again. A hold stays if no node can confirm its deposit, because that could never be offered.
-    ///
-    /// - Returns: those that are left for later rounds.
-    private func offerAgain(_ left: [StoredDeposit]?, in round: Round) async throws -> [StoredDeposit] {
-        let (name, since, now) = (round.rules.chain, options.since, clock.now)
-        let holds = if let left { left } else { try await journal.read { try $0.holds(on: name, since: since) } }
-        let batch = Array(holds.prefix(Self.batch))
-        var later = Array(holds.dropFirst(batch.count))
-        for (held, verdict) in zip(batch, await verifier.verdicts(on: batch, asksNode: true, in: round.watch)) {
-            if case .postponed = verdict { later.append(held) }
-            guard case .confirmed = verdict else { continue }
-            try await journal.write(in: round.watch.term) { [id = held.deposit.id] records in
-                guard try records.deposit(id)?.deposit.state == .held else { return }
-                _ = try records.decide(.release, on: id.description, at: now)
+    /// Only the backend knows whether it has credited them since. A hold stays if its deposit could never be offered.
+    private func offerDoubtedHolds(in round: Round) async throws -> Bool {
+        let (name, since, now) = (round.rules.chain, options.since.milliseconds, clock.now)
+        let doubted = try await journal.read { try $0.doubtedHolds(on: name, limit: Self.batch) }
+        guard !doubted.isEmpty else { return false }
+        try await chain.paying.context.sweepLog.read(after: round.began)
+        var recent: [StoredDeposit] = []
+        var ends: [(id: DepositID, releases: Bool)] = []
+        for held in doubted {
+            // People may have moved its money with another journal, which ends the hold once that is booked.
+            let record = try await chain.paying.record(of: held.holding)
+            guard !record.isUnsettled, !record.book.lacks(record.sweeps()) else { continue }
+            if held.deposit.time >= since, record.book.deposits.contains(where: { $0.id == held.deposit.id }) {
+                recent.append(held)
+            } else {
+                ends.append((held.deposit.id, false))
             }
         }
-        return later
+        for (held, verdict) in zip(recent, await verifier.verdicts(on: recent, asksNode: true, in: round.watch)) {
+            switch verdict {
+            case .confirmed: ends.append((held.deposit.id, true))
+            case .refused: ends.append((held.deposit.id, false))
+            case .postponed: break
+            }
+        }
+        guard !ends.isEmpty else { return false }
+        try await journal.write(in: round.watch.term) { [ends] records in
+            for end in ends { try records.endDoubt(about: end.id, releasing: end.releases, at: now) }
+        }
+        return doubted.count == Self.batch
     }
 
     private func readFirstBalances(of token: Address, in round: Round, _ memory: inout Memory) async throws -> Bool {

@@ -74,6 +74,7 @@ extension Records {
         // A signer can have stopped after its engines resumed, so every mark ends with the event.
         guard try stopsNewAccounts() || settled.endsRecovery else { return }
         try admitNewAccounts()
+        try doubtHolds()
         try addEventOfRestore(for: settled.account.address, on: settled.account.chain, at: now)
     }
 }
