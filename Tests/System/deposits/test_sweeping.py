@@ -290,7 +290,7 @@ def test_a_second_watcher_on_one_folder_is_refused_the_chain_and_says_so(watch):
 def test_a_payment_from_a_watched_wallet_is_refused_even_if_the_signer_serves_it(watch):
     address = watch.start("--type", "deposit", "--data", "1").receive(1, 30)["address"]
     watch.ledger.deposit(address, coins=1)
-    order = {"id": "refund", "from": address, "to": "hot", "amount": f"30 {watch.ledger.token}"}
+    order = {"id": "refund", "from": address, "to": watch.business.hot, "amount": f"30 {watch.ledger.token}"}
     payment = watch.signer.ask("payments", order)[1]
     assert payment["reason"] == "not_permitted" and "only a sweep" in str(payment), payment
     pass_rounds(watch, 2)
