@@ -150,7 +150,6 @@ def test_a_move_that_another_journal_accepted_before_the_first_watched_sweep_is_
     assert business.sweep(f"--data 2 --state {other} --uncredited")["2"]["state"] == "swept"
 
 
-@pytest.mark.both_stores
 def test_sign_moves_no_deposit_without_a_node_or_without_a_readable_journal(watch):
     business = watch.start().business
     watch.receive(1, 5)
@@ -163,11 +162,10 @@ def test_sign_moves_no_deposit_without_a_node_or_without_a_readable_journal(watc
                             RENCLAVE_SIGNER_STATE=str(state)) as signer:
             return signer.ask("sign", request)[1].get("reason", "signed")
 
-    assert outcome(watch.database or watch.state) == "not_permitted"
-    if not watch.database:
-        watch.journal.write_text("damaged")
-        assert [outcome(watch.state, options) for options in ("", business.node)] == ["journal_unavailable"] * 2
-        assert outcome(watch.state.with_name("unused")) == "signed"
+    assert outcome(watch.state) == "not_permitted"
+    watch.journal.write_text("damaged")
+    assert [outcome(watch.state, options) for options in ("", business.node)] == ["journal_unavailable"] * 2
+    assert outcome(watch.state.with_name("unused")) == "signed"
 
 
 def test_send_from_a_deposit_wallet_points_to_sweep(watch):

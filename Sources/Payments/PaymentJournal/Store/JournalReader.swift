@@ -55,26 +55,21 @@ package struct JournalReader: Sendable {
         }
     }
 
-    /// Runs the work on a thread that may block, and takes no lock that a signer needs.
+    /// Runs the work on a thread that may block.
     ///
     /// - Returns: nil without a journal, or if that is too old to have watched deposits.
     package static func readWatch<Value: Sendable>(
-        at location: JournalLocation, _ work: @escaping @Sendable (Records) throws -> Value?
+        in folder: JournalFolder, _ work: @escaping @Sendable (Records) throws -> Value?
     ) async throws -> Value? {
         do {
             return try await NIOThreadPool.singleton.runIfActive { () throws -> Value? in
-                let database: any Database
-                switch location {
-                case .folder(let path):
-                    guard JournalFolder(path: path).mayHaveFile else { return nil }
-                    database = try JournalFile.openToRead(in: JournalFolder(path: path))
-                case .postgres(let url): database = try PostgresDatabase.open(url, writes: false)
-                }
+                guard folder.mayHaveFile else { return nil }
+                let database = try JournalFile.openToRead(in: folder)
                 guard try database.hasTable("deposit_watch") else { return nil }
                 return try database.transaction(writes: false) { try work(Records(database: database)) }
             }
         } catch let fault as JournalFault {
-            throw SignerError(.journalUnavailable, "The journal \(fault.words).", hint: fault.hint)
+            throw SignerError(.journalUnavailable, "The journal \(folder.file) \(fault.words).", hint: fault.hint)
         }
     }
 

@@ -3,21 +3,17 @@
 
 import Intent
 import PaymentJournal
-import SignerAPI
 import Timing
 
 /// Which wallets the signer's journal has watched. Every signer asks it, also one without a node.
 actor WatchedType {
     /// Of the knowledge that a journal hasn't watched.
     private static let lifetime = Duration.seconds(60)
-    /// Of a failure to read a journal that isn't open, because each attempt can wait for a server.
-    private static let lifetimeOfFailure = Duration.seconds(10)
 
     private let location: JournalLocation?
     private let journalIfOpen: @Sendable () async -> Journal?
     private let clock: any SignerClock
     private var known: (type: String?, term: Term?, time: Instant)?
-    private var failure: (error: SignerError, time: Instant)?
 
     init(at location: JournalLocation?, clock: any SignerClock, journalIfOpen: @escaping @Sendable () async -> Journal?)
     {
@@ -64,16 +60,10 @@ actor WatchedType {
         return try await read { try $0.hasWallet(withData: data) } == true
     }
 
-    /// It doesn't open the journal, which would make this signer compete for a database's lock.
+    /// A signer without a node has its journal in a folder, and doesn't create or migrate it for this.
     private func read<Value: Sendable>(_ work: @escaping @Sendable (Records) throws -> Value?) async throws -> Value? {
         if let journal = await journalIfOpen() { return try await journal.read(work) }
-        guard let location else { return nil }
-        if let failure, clock.instant < failure.time + Self.lifetimeOfFailure { throw failure.error }
-        do {
-            return try await JournalReader.readWatch(at: location, work)
-        } catch {
-            failure = (SignerError(error), clock.instant)
-            throw error
-        }
+        guard case .folder(let path)? = location else { return nil }
+        return try await JournalReader.readWatch(in: JournalFolder(path: path), work)
     }
 }
