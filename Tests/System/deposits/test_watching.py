@@ -131,6 +131,9 @@ def test_an_equal_outflow_that_the_quorum_has_signed_hides_no_deposit(any_watch)
     watch.round()
     watch.round(after=DAY)
     assert offered(watch) == [(1, "100"), (1, "100"), (2, "50")] and watch.status()["unexplained"] == 0
+    for each in watch.received():
+        watch.credit(each["id"])
+    assert watch.signer.ask("deposit_watch/check", {"data": "1"})[1]["balances"][0]["sweepable"] == "100"
 
 
 def test_a_restart_keeps_holds_and_a_restore_offers_them_again_unless_the_node_has_pruned_them(watch):
