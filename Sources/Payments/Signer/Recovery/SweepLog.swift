@@ -33,7 +33,7 @@ actor SweepLog {
     private var last: Reading?
     /// Of the last reading for watched addresses that has succeeded.
     private var readTerm: Term?
-    /// The wallets that a job of this process has been told to sweep, whoever watches them.
+    /// The wallets that a job of this process has been told to sweep, even if a signer watches them.
     private var overridden: Set<WalletOrigin> = []
     private var isReading = false
     private var waiters: [CheckedContinuation<Void, Never>] = []
