@@ -65,10 +65,7 @@ struct PayoutPlan {
         /// refusal.
         func lastingRefusal(under terms: ListTerms) -> String? {
             guard entry.forecast == Reason.notPermitted.rawValue || isInList && entry.exceedsLimit else { return nil }
-            // The rules' advice is for programs.
-            let explanation = entry.explanation?.replacing(
-                "specify it in to_wallet", with: "this rule pays it only in a sweep, so use renclave sweep")
-            return [explanation ?? "No rule permits this.", wayAroundHold(under: terms)].compactMap(\.self)
+            return [entry.explanation ?? "No rule permits this.", wayAroundHold(under: terms)].compactMap(\.self)
                 .joined(separator: " ")
         }
 
