@@ -112,7 +112,7 @@ EXPOSE 3000 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=5s --retries=3 CMD ["/app/scripts/healthcheck.sh"]
 CMD ["/app/scripts/supervise.sh", "/app/scripts/start-services.sh"]
 
-ARG VERSION=0.4.0
+ARG VERSION=0.5.0
 ARG REVISION=""
 ARG CREATED=""
 ARG RESOLVED=""

@@ -4,7 +4,7 @@
 /// The version of this build and of the protocols it speaks.
 package enum Version {
     /// The product's version, as both processes report it.
-    package static let product = "0.4.0"
+    package static let product = "0.5.0"
 
     /// What an enclave of this build can do, with the names of the REST API.
     package static let capabilities = [

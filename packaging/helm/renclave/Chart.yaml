@@ -5,6 +5,6 @@ apiVersion: v2
 name: renclave
 description: A fleet of renclave instances that share a quorum key
 type: application
-version: 0.4.0
-appVersion: "0.4.0"
+version: 0.5.0
+appVersion: "0.5.0"
 kubeVersion: ">=1.25.0-0"

@@ -147,7 +147,7 @@ signer:
   # The HAProxy in each pod, which passes calls on to the signer that sends.
   balancer:
     # The target "balancer" of docker/Dockerfile, with its tag or digest.
-    image: renclave-v2-balancer:0.4.0
+    image: renclave-v2-balancer:0.5.0
     # HAProxy resolves only full names.
     clusterDomain: cluster.local
     resources:
