@@ -14,7 +14,11 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [first-tier, second-tier]
     container:
       image: swift:6.3.1-bookworm
       # The tests create namespaces and TAP devices, and wait for the ends of orphaned processes.
@@ -36,9 +40,11 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: .build
-          key: debug-${{ hashFiles('.github/workflows/ci.yml', 'Package.swift', 'scripts/*.*', 'scripts/package/*.txt') }}
+          key: >-
+            ${{ matrix.tier }}-${{
+            hashFiles('.github/workflows/ci.yml', 'Package.swift', 'scripts/*.*', 'scripts/package/*.txt') }}
       - name: Download the published test vectors
         run: |
           scripts/test/fetch-vectors.sh .build/vectors
           echo "RENCLAVE_VECTORS=$PWD/.build/vectors" >>"$GITHUB_ENV"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.tier }}
