@@ -68,6 +68,9 @@ def blocks(exchange: dict) -> str:
 
 
 def renewed(page: str) -> str:
-    """The page with all examples written again."""
+    """The page with all examples written again. They show today's version, whichever release was recorded."""
     exchanges = recorded()
-    return BLOCKS.sub(lambda match: blocks(exchanges[match[1]]), page)
+    then = re.escape(exchanges["GET /livez"]["response"]["version"])
+    now, = re.findall(r'let product = "(.*)"', (ROOT / "Sources/Protocol/Version.swift").read_text())
+    version = re.compile(rf'(?:(?<=")|(?<="renclave )){then}(?=")')
+    return BLOCKS.sub(lambda match: version.sub(now, blocks(exchanges[match[1]])), page)
