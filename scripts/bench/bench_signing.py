@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Measure signatures as production makes them: the figures with which docs/operating/performance.md begins."""
+"""Measure signatures as production makes them: the section on signatures in docs/operating/performance.md."""
 
 import argparse
 import contextlib
