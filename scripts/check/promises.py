@@ -6,7 +6,8 @@
     scripts/check/promises.py
 
 On those pages, all text in quotation marks is the name of a suite. Each guarantee also needs a test in the first
-tier, and a journey there if it names Python tests.
+tier, and a journey there if it names Python tests. It must link to the heading under which its limits stand, which
+`make docs` then finds.
 """
 
 import pathlib
@@ -46,6 +47,13 @@ def outside_first_tier(page: str, whole: areas.Area) -> list[str]:
     return found
 
 
+def without_limits(page: str) -> list[str]:
+    """The rows in the page's tables of guarantees whose second cell doesn't begin with a link to a heading."""
+    tables = re.findall(r"(?m)^\| Guarantee \|.*\n\|[-|]+\n((?:\|.*\n)+)", page)
+    rows = [row.split(" | ") for table in tables for row in table.splitlines()]
+    return [cells[0] for cells in rows if len(cells) != 3 or not re.match(r"\[[^]]+\]\(\S+\.md#[^)]+\)", cells[1])]
+
+
 def main():
     text = "".join(pathlib.Path(page).read_text("utf-8") for page in PAGES)
     named = {" ".join(name.split()) for name in re.findall(r'"([^"]+)"', text)}
@@ -60,6 +68,9 @@ def main():
     guarantees = pathlib.Path("docs/internals/guarantees.md").read_text("utf-8")
     if missing := outside_first_tier(guarantees, areas.combined(areas.read_areas())):
         print("FAIL these guarantees need a test in the first tier; see Tests/areas.toml", *missing, sep="\n     ")
+        sys.exit(1)
+    if missing := without_limits(guarantees):
+        print("FAIL these guarantees need a link to their limits, as PAGE.md#HEADING", *missing, sep="\n     ")
         sys.exit(1)
     print(f"check-promises: ok, {len(named)} suites, {len(files)} files")
 
