@@ -14,7 +14,7 @@ from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
 from http_double import Hangup
 from instances import PATIENCE
-from payer import ANN, BEN, TOKEN, call_data, raising
+from payer import ANN, BEN, TOKEN, Payer, PayoutOffice, call_data, raising
 
 RULE_FEE = 5 * 10**16  # the max_fee of the office's rules
 QUICK = "--bump-after", "0"
@@ -71,6 +71,23 @@ def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, paye
     set_base_fee(payer, 80)
     mined(payer, "large", "small")
     assert payer.node.mined()[0].cap == 96 * GWEI and office.waiting() == []
+
+
+def test_after_a_restart_of_the_enclave_approvers_get_the_raise_of_a_stuck_payment(
+        trial, instance, members, folder, stack):
+    office = PayoutOffice(members, instance)
+    payer = Payer(office, folder, stack).start(*QUICK, "--stuck-after", "0")
+    office.approve(payer.order("large", "2 ETH")["request"])
+    payer.until("the node has it", payer.node.pooled)
+    instance.restart("enclave")
+    trial.unlock(instance)
+    assert office.inbox.call("/rules", office.rules)[0] == 200
+    set_base_fee(payer, 10)
+    request = payer.until("the raise waits", lambda: payer.node.pass_blocks() or payer.payment("large").get("request"))
+    assert "flexible" not in office.inbox.text(request) and office.waiting() == [request]
+    office.approve(request)
+    mined(payer, "large")
+    assert payer.paid() == [2 * 10**18]
 
 
 def test_a_small_wallet_gets_ten_payments_mined_after_a_spike_and_reports_a_shortage(payer):

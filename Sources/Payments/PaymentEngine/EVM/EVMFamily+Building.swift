@@ -185,9 +185,9 @@ extension EVMFamily {
 
     /// The payment's last replacement, if that is in the inbox and can still replace. Then its bytes must stay.
     private func waitingReplacement(of payment: Payment<Self>, covering least: Prices) -> EVMTransaction? {
-        guard payment.refusal?.request != nil, let last = payment.attempts.last, !last.isSent,
-            let transaction = last.transaction, Prices(transaction.unsigned).covers(least)
-        else { return nil }
+        guard let transaction = payment.transactionInInbox, Prices(transaction.unsigned).covers(least) else {
+            return nil
+        }
         return transaction
     }
 

@@ -129,7 +129,10 @@ extension EVMFamily {
         let funds = Funds(at: nonce, quote, book)
         switch Repricing(after: sent, isRefused: isRefused, quote: quote, within: bounds, funds) {
         case .keep: return nil
-        case .replace(let next): return Draft(slot: nonce, transaction: EVMTransaction(next), isCancellation: false)
+        case .replace(let next):
+            // Approvals cover a raise's exact bytes, so these must not follow the market.
+            let transaction = payment.transactionInInbox ?? EVMTransaction(next)
+            return Draft(slot: nonce, transaction: transaction, isCancellation: false)
         case .blocked: throw .lowPrice("\(figures) A higher price would exceed \(limit).")
         case .unfunded(let next, let funds): throw shortage(raisingTo: next, funds, after: figures)
         }

@@ -117,7 +117,7 @@ extension Engine {
         try requestSignature(signing, of: payment)
     }
 
-    /// Beyond the limit of its flexible terms, only a rule without approvals can permit it.
+    /// A price that the payment's flexible terms don't cover is tried again as exact bytes.
     private mutating func newPriceChecked(
         _ result: Result<DryRun, SignerError>, _ signing: Job<Family>.Signing
     ) throws(SignerError) {
@@ -126,17 +126,33 @@ extension Engine {
         let cause: String
         switch result.map(\.verdict) {
         case .success(.wouldSign): return try requestSignature(signing, of: payment)
+        case .success(.needsApprovals(let entry)) where signing.draft.maxFee == nil && payment.asksAboutRaise:
+            return try askPeople(aboutRaise: signing, of: payment, waitingAs: entry?.request)
         case .success(.needsApprovals): cause = "It would need approvals."
         case .success(.refused(let error)), .failure(let error):
             guard error.setback != .outage else { throw error }
             cause = error.sentence
         }
-        guard signing.draft.maxFee != nil, !payment.review.requiresApprovals else {
+        guard signing.draft.maxFee != nil else {
             throw .lowPrice("The transaction's price is too low, but the rules don't permit a higher one. \(cause)")
         }
         var exact = signing
         exact.draft.maxFee = nil
         askAboutNewPrice(exact, of: payment)
+    }
+
+    /// The enclave forgets flexible approvals when it restarts. New ones could pay once more, in another slot, so
+    /// people approve the exact bytes.
+    ///
+    /// - Parameter request: the one that the inbox has for these bytes.
+    private mutating func askPeople(
+        aboutRaise signing: Job<Family>.Signing, of payment: Payment<Family>, waitingAs request: String?
+    ) throws(SignerError) {
+        broadcaster.noteLowPrice(
+            "The transaction's price is too low, and its earlier approvals don't cover a higher one.",
+            in: signing.draft.slot)
+        if request != nil, request == payment.refusal?.request { return finish(.success(.recorded)) }
+        try requestSignature(signing, of: payment)
     }
 
     // MARK: People
@@ -212,6 +228,13 @@ extension Engine {
         case .success(.wouldSign) where signing.draft.lacksRoomToRise: throw .noRoomToRise
         case .success(.wouldSign), .success(.needsApprovals): job.clear(signing.draft, .toSignature)
         }
+    }
+}
+
+extension Payment {
+    /// Only a payment that people have approved asks them again, and not for a short spike in fees.
+    fileprivate var asksAboutRaise: Bool {
+        review.requiresApprovals && sending.isStuck && refusal?.reason != Reason.rejected.rawValue
     }
 }
 

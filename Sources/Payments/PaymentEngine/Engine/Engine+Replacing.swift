@@ -77,7 +77,7 @@ extension Engine {
         askAboutNewPrice(Job.Signing(key: payment.key, draft: draft, phaseBefore: nil), of: payment)
     }
 
-    /// A real request could enter the inbox, and a new price never asks people.
+    /// A dry run comes first, because a real request could enter the inbox.
     mutating func askAboutNewPrice(_ signing: Job<Family>.Signing, of payment: Payment<Family>) {
         let draft = signing.draft
         dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee), asking: .newPrice(signing))
@@ -168,5 +168,13 @@ extension Engine {
         sending.replacement = Refusal(
             reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
         book.update(key) { $0.phase = .sending(sending) }
+    }
+}
+
+extension Payment {
+    /// Its last transaction, if that waits for approvals.
+    var transactionInInbox: Chain.Transaction? {
+        guard refusal?.request != nil, let last = attempts.last, !last.isSent else { return nil }
+        return last.transaction
     }
 }

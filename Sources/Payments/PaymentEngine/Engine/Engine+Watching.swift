@@ -93,6 +93,7 @@ extension Engine {
             }
             for var payment in book.payments(in: finding.slot) {
                 let continuedBefore = payment.continues(as: settings.caller)
+                if finding.status.receipt != nil { payment.withdrawRaise(at: now) }
                 payment.record(finding, at: now)
                 if losers.contains(payment.key) { payment.waitAgain(isRestored: isRestored, at: now) }
                 book.save(payment)

@@ -49,3 +49,13 @@ extension Engine {
         }
     }
 }
+
+extension Payment {
+    /// For an approved payment whose slot has been used, so that approvers aren't left with its higher price.
+    mutating func withdrawRaise(at now: Moment) {
+        guard id != nil, review.requiresApprovals, sending.replacement?.request != nil,
+            attempts.last?.isCancellation == false
+        else { return }
+        review.withdrawingSince = now
+    }
+}

@@ -105,6 +105,50 @@ struct RepricingTests {
         #expect(signer.paid == [2, 1] && people.log.count == 1)
     }
 
+    /// The enclave forgets the approvals of "large" once that is sent, and fees then rise until it asks again.
+    private func signerWithRaiseInInbox() async throws -> (EVMSigner, SimulatedPeople) {
+        let (signer, people) = try await signerWithApproval(atBaseFee: gwei)
+        people.hasBudget = false
+        try await signer.wait(until: "large", is: .sent)
+        people.rulesVersion += 1
+        signer.setBaseFee(10 * gwei)
+        try await signer.wait { people.openCount == 1 }
+        return (signer, people)
+    }
+
+    @Test("a stuck payment whose approvals are gone asks once for a higher price, with exact bytes")
+    func raiseAfterLostApprovals() async throws {
+        let (signer, people) = try await signerWithRaiseInInbox()
+        let stuck = try signer.payment("large")
+        #expect(stuck.state == .stuck && stuck.inboxRequest != nil)
+        signer.setBaseFee(12 * gwei)
+        try await signer.restart()
+        try await signer.wait(seconds: 130)
+        #expect(signer.gateway.requests.map { $0.maxFee == nil } == [false, true])
+        people.decide("large", rejects: false)
+        try await mine("large", by: signer)
+        #expect(signer.paid == [1] && signer.mined.map(\.price) == [21 * gwei])
+    }
+
+    @Test("it doesn't ask again after a rejection, and is mined once fees drop")
+    func rejectedRaise() async throws {
+        let (signer, people) = try await signerWithRaiseInInbox()
+        people.decide("large", rejects: true)
+        try await signer.wait(seconds: 200)
+        #expect(try signer.payment("large").inboxRequest == nil && signer.gateway.requests.count == 3)
+        signer.setBaseFee(gwei)
+        try await mine("large", by: signer)
+    }
+
+    @Test("its request leaves the inbox if the first price is mined after all")
+    func needlessRaise() async throws {
+        let (signer, people) = try await signerWithRaiseInInbox()
+        signer.setBaseFee(gwei)
+        try await mine("large", by: signer)
+        try await signer.wait { people.openCount == 0 }
+        #expect(signer.gateway.signed.count == 1)
+    }
+
     @Test("approvers see no higher limit than their rule's, unless only a later rule can permit the fee")
     func limitForApprovers() async throws {
         let signer = try await EVMSigner()
