@@ -159,7 +159,10 @@ extension Engine {
     }
 
     private func requireMatchingChain(for order: ClassifiedOrder<Family>) throws(SignerError) {
-        let isExempt = activePayment.map { family.precedesUnknownTransactions($0, in: book) } ?? false
+        // An unknown nonce makes the job read the log, and only then repeat this step.
+        let hasWholeLog = job.readingCount > 0 && standing.hasWholeLog
+        let isExempt =
+            activePayment.map { family.precedesUnknownTransactions($0, in: book, hasWholeLog: hasWholeLog) } ?? false
         try family.requireMatchingChain(forID: order.variant.hasID && !isExempt && needsExplainedNonces)
     }
 

@@ -92,7 +92,12 @@ struct PaymentSimulationTests {
         try await Script<SimulatedEVM>().freeLoggedSuspect()
     }
 
-    @Test("if the audit log doesn't account for that nonce, no ID is signed")
+    @Test("they are too if the whole audit log has only the signer's own transaction in that nonce")
+    func ownSuspect() async throws {
+        try await Script<SimulatedEVM>().freeOwnSuspect()
+    }
+
+    @Test("if a missing part of the audit log may have another one, no ID is signed")
     func unloggedSuspect() async throws {
         try await Script<SimulatedEVM>().freeUnloggedSuspect()
     }
