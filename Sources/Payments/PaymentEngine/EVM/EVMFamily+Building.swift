@@ -95,16 +95,18 @@ extension EVMFamily {
     private func payment(
         _ order: Order<Self>, after earlier: Payment<Self>?, at nonce: Slot, _ quote: EVMQuote, _ book: Book<Self>
     ) throws(SignerError) -> Draft<Self> {
-        let offset = book.offset(for: order, after: earlier, in: nonce)
+        let knownOffset = book.offset(for: order, after: earlier, in: nonce)
+        let offset = mayEqualUnknownTransaction(order, at: nonce, book) ? 1 : knownOffset
         var unsigned = priced(order.transfer, at: nonce, offset: offset, quote, book)
         let lowest = lowestPrices(for: order, like: unsigned, at: nonce, quote, book)
         if let lowest, let funds = Funds(at: nonce, quote, book) { unsigned = funds.fitting(unsigned, atLeast: lowest) }
         if order.continues, sentTransactions(in: nonce, book).isEmpty {
             unsigned = fittingFirstPrice(unsigned, of: order, after: earlier, quote)
         }
-        // While approvals cover the exact bytes, these stay the same.
+        // While approvals cover the exact bytes, these stay the same, unless another ID may have got them since.
         if let earlier, earlier.maxFee == nil, earlier.transfer?.written == order.transfer.written,
-            let exact = awaitingApprovals(earlier, for: order), exact.nonce == unsigned.nonce
+            let exact = awaitingApprovals(earlier, for: order, offset: offset), exact.nonce == unsigned.nonce,
+            knownOffset == 0 || exact.gas >= unsigned.gas
         {
             unsigned = exact
         }
@@ -120,6 +122,12 @@ extension EVMFamily {
             lacksRoomToRise: lacksRoomToRise(unsigned, at: nonce, of: order, after: earlier, quote, book))
     }
 
+    /// The book lacks a logged transaction that is unchecked, and one of the `sign` call after a restart.
+    private func mayEqualUnknownTransaction(_ order: Order<Self>, at nonce: Slot, _ book: Book<Self>) -> Bool {
+        guard order.id != nil, order.transfer.nonce == nil else { return false }
+        return stored.logged.contains(nonce) && book.occupants(of: nonce).isEmpty
+    }
+
     /// nil unless the signer manages the order's price.
     private func lowestPrices(
         for order: Order<Self>, like transaction: EthereumTransaction, at nonce: Slot, _ quote: EVMQuote,
@@ -131,12 +139,12 @@ extension EVMFamily {
         return rivals.isEmpty ? current : Prices(outbidding: rivals).raised(to: current)
     }
 
-    /// - Parameter offset: added to the gas or the price that the client has left open, only to change the bytes.
+    /// - Parameter offset: added to the gas limit, also to a client's, only to change the bytes.
     private func priced(
         _ transfer: EVMTransfer, at nonce: Slot, offset: UInt64 = 0, _ quote: EVMQuote, _ book: Book<Self>
     ) -> EthereumTransaction {
         var transaction = transfer.transaction(nonce: nonce, estimate: quote.gasEstimate, market: quote.reading.market)
-        if offset > 0, !transfer.hasGas, transaction.gas + Amount(offset) <= Gas.most {
+        if offset > 0, transaction.gas + Amount(offset) <= Gas.most {
             transaction.gas = transaction.gas + Amount(offset)
         } else if offset > 0, !transfer.hasPrice {
             transaction.price = transaction.price + Amount(offset)
@@ -147,14 +155,17 @@ extension EVMFamily {
     }
 
     /// The payment's last transaction, if that is in the inbox and does what the order wants.
-    private func awaitingApprovals(_ payment: Payment<Self>, for order: Order<Self>) -> EthereumTransaction? {
+    private func awaitingApprovals(
+        _ payment: Payment<Self>, for order: Order<Self>, offset: UInt64 = 0
+    ) -> EthereumTransaction? {
         guard payment.refusal?.request != nil, let last = payment.attempts.last?.transaction?.unsigned,
             last.effect == order.effect
         else { return nil }
         let transfer = order.transfer
         let hasOtherPrice = transfer.hasPrice && transfer.template.price != last.price
         let hasOtherTip = transfer.hasTip && transfer.template.priorityFee != last.priorityFee
-        return hasOtherPrice || hasOtherTip || transfer.hasGas && transfer.template.gas != last.gas ? nil : last
+        let hasOtherGas = transfer.hasGas && transfer.template.gas + Amount(offset) != last.gas
+        return hasOtherPrice || hasOtherTip || hasOtherGas ? nil : last
     }
 
     /// nil if approvals cover the exact bytes.

@@ -9,8 +9,8 @@
 // - On Solana, the bytes depend on the ID.
 // - On Tron, a transaction's ID is known before it's signed. The journal builds none that it knows, and gives up a
 //   request for one that the log shows for another payment.
-// - On EVM chains, the log doesn't show all bytes. A payment changes its gas by an offset that no earlier one in its
-//   nonce has had.
+// - On EVM chains, the log doesn't show all bytes. A payment raises its gas limit by an offset that no earlier one
+//   in its nonce has had. Unused gas costs nothing, so that includes a limit that its client has set.
 
 extension Book {
     /// Whether a transaction that the signer may have only from the audit log has this ID.

@@ -47,6 +47,40 @@ struct SecondJournalTests {
         #expect(try signer.lastRequested().nonce == other.lastRequested().nonce && ours.transactionID != theirs)
     }
 
+    @Test("it does so too if its client has set the gas and the price")
+    func fixedGasAndPrice() async throws {
+        let (other, signer) = (try await EVMSigner(), try await EVMSigner())
+        let fields: EVMSigner.Fields = EVMSigner.highPrices + [("gas", .quantity(Amount(21_000)))]
+        let theirs = try await other.pay("theirs", fields)
+        try signer.importForeign(theirs, nonce: 0)
+        try await signer.wait(seconds: 20)
+        #expect(try await signer.pay("ours", fields) != theirs)
+        #expect(try signer.lastRequested().nonce == .zero)
+    }
+
+    @Test("and if its exact bytes were already waiting for approvals")
+    func exactBytes() async throws {
+        let (other, signer) = (try await EVMSigner(), try await EVMSigner())
+        let theirs = try await other.pay("theirs")
+        signer.gateway.objections[1] = .approvalRequired
+        #expect(try await signer.refusal("ours").reason == "approval_required")
+        try #require(try signer.lastRequested() == other.lastRequested())
+        try signer.importForeign(theirs, nonce: 0)
+        try await signer.wait(seconds: 20)
+        signer.gateway.objections = [:]
+        #expect(try await signer.pay("ours") != theirs)
+    }
+
+    @Test("and after a restart, if the sign call has used that nonce")
+    func signCallBeforeRestart() async throws {
+        let (other, signer) = (try await EVMSigner(), try await EVMSigner())
+        let plain = try #require(try await other.order("ours").transactionID)
+        _ = try signer.importRival(nil, isOfSignCall: true)
+        try await signer.restart()
+        let ours = try #require(try await signer.order("ours").transactionID)
+        #expect(try signer.lastRequested().nonce == .zero && ours != plain)
+    }
+
     @Test("on Tron, it gives up a refused request whose bytes were signed for another ID")
     func equalRequest() async throws {
         let signer = try await ExpiringSigner<SimulatedTron>()
