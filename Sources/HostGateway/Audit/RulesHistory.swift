@@ -62,9 +62,9 @@ actor RulesHistory: StoreHolder {
         let own = await record(info, of: enclave)
         tellLock(own: own)
         guard own != nil else { return }
-        let (isFrozen, tokens) = (info?.freezes?.isFrozen == true, lock.holders)
+        let tokens = lock.holders
         let before = lock.callers.withLock { $0.ended }
-        lock.callers.withLock { $0.settle(isFrozen: isFrozen, among: tokens) }
+        lock.callers.withLock { $0.settle(among: tokens) }
         if lock.callers.withLock({ $0.ended }) != before { saveEndedTokens() }
     }
 

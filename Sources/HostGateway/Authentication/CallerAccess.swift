@@ -2,13 +2,17 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Crypto
+import FoundationEssentials
+import GatewayAPI
 import ServerCredentials
 import TextFormats
 
 /// Decides which tokens have ended because the members removed their caller, or replaced its key.
 ///
-/// A `seed` token belongs to the caller with its name. It ends for good, so the name can get a new token, and adding
-/// the name to the rules again doesn't revive the old one.
+/// A `seed` token belongs to the caller with its name, and a change ends every such token that is listed. A gateway
+/// can't tell when a token was issued, or who has it. So an ended one works only with a `TokenProof` by the caller's
+/// present key, which a thief doesn't have, in whatever order the gateways learn of the token and of the rules.
 struct CallerAccess: Sendable {
     /// For each caller that the rules no longer have, the last version that had it.
     typealias Removals = [String: Int64]
@@ -21,11 +25,27 @@ struct CallerAccess: Sendable {
 
     init(ended: EndedTokens = EndedTokens()) { self.ended = ended }
 
+    /// Whether the token doesn't work by itself.
     func refuses(_ token: TokensFile<Role>.Holder) -> Bool {
-        guard token.role == .seed else { return false }
-        if ended.hashes.contains(token.hash) { return true }
-        // Without a record, any token with the name may be the old one.
-        return hasChanged(token.name) && (ended.seen[token.name]?.contains(token.hash) ?? true)
+        token.role == .seed && (ended.hashes.contains(token.hash) || hasChanged(token.name))
+    }
+
+    /// Whether the token works for anyone, if need be with a proof.
+    func canAdmit(_ token: TokensFile<Role>.Holder) -> Bool { !refuses(token) || keys[token.name] != nil }
+
+    /// - Parameter proof: the header that came with the token.
+    func admits(_ token: TokensFile<Role>.Holder, proof: String?) -> Bool {
+        guard refuses(token) else { return true }
+        guard let x = keys[token.name], let digits = proof, let bytes = Hex.decode(digits),
+            let signature = try? P256.Signing.ECDSASignature(rawRepresentation: bytes)
+        else { return false }
+        let message = TokenProof.message(forToken: token.hash)
+        // Whoever has the secret of one of the two points with this x has the other's too.
+        let points: [[UInt8]] = [[2] + x, [3] + x]
+        return points.contains { point in
+            guard let key = try? P256.Signing.PublicKey(compressedRepresentation: point) else { return false }
+            return key.isValidSignature(signature, for: message)
+        }
     }
 
     private func hasChanged(_ caller: String) -> Bool {
@@ -34,24 +54,10 @@ struct CallerAccess: Sendable {
         return old != new
     }
 
-    /// Ends the suspended tokens for good, and records which ones the next change will end. Call it only while the
-    /// rules are those of this instance's enclave.
-    mutating func settle(isFrozen: Bool, among tokens: [TokensFile<Role>.Holder]) {
-        var next = EndedTokens(
-            hashes: ended.hashes.union(tokens.filter(refuses).map(\.hash)), removals: removals, keys: keys)
-        let byName = Dictionary(grouping: tokens.filter { $0.role == .seed && !refuses($0) }, by: \.name)
-        for name in Set(keys.keys).union(removals.keys) {
-            let present = (byName[name] ?? []).map(\.hash)
-            next.seen[name] = present
-            guard let earlier = ended.seen[name] else { continue }
-            if hasChanged(name) {
-                next.hashes.formUnion(earlier)
-            } else if isFrozen || present.isEmpty {
-                // After a theft, the clean machine gets its token during the freeze. A deleted line can come back.
-                next.seen[name] = earlier
-            }
-        }
-        ended = next
+    /// Ends the suspended tokens for good. Call it only while the rules are those of this instance's enclave.
+    mutating func settle(among tokens: [TokensFile<Role>.Holder]) {
+        let hashes = ended.hashes.union(tokens.filter(refuses).map(\.hash))
+        ended = EndedTokens(hashes: hashes, removals: removals, keys: keys)
     }
 
     /// Refuses the tokens of the callers that these rules change, but only for now, because a peer can invent rules.
@@ -69,9 +75,6 @@ struct EndedTokens: Equatable, Sendable {
     /// From the last rules of this instance's enclave. The history isn't asked, because a key that was replaced before
     /// this file existed says nothing about today's token.
     var keys: CallerAccess.Keys = [:]
-    /// The hashes of each caller's tokens when signing last ran under those rules. A change ends only these, because
-    /// the gateway may learn of it after their replacement was issued.
-    var seen: [String: [[UInt8]]] = [:]
 }
 
 // MARK: AUDIT_FILE.revoked
@@ -81,7 +84,6 @@ extension EndedTokens: StoredLines {
     private static let hash = Field("token_sha256", Digits(32), "Of a token that has ended.")
     private static let caller = Field("caller", Text(), "A caller's name.")
     private static let key = Field("key_x", Digits(32), "Of a caller that the rules have.")
-    private static let seenHashes = Field("seen_sha256", List(Digits(32)), "Of the tokens that a change will end.")
     private static let version = Field("version", Whole<Int64>(0...(1 << 53)), "The last rules with a removed caller.")
 
     static let mostBytes = 1 << 20
@@ -103,40 +105,34 @@ extension EndedTokens: StoredLines {
         for line in lines {
             guard let name = try? JSONBody(answer: line, Fields([Self.caller]))[Self.caller] else { continue }
             if let last = try? JSONBody(answer: line, Fields([Self.version]))[Self.version] { removals[name] = last }
-            if let list = try? JSONBody(answer: line, Fields([Self.seenHashes]))[Self.seenHashes] { seen[name] = list }
         }
     }
 
     /// The records of one copy belong together. If it's the older one, the change is only noticed again.
     func joined(with other: EndedTokens) -> EndedTokens {
-        EndedTokens(hashes: hashes.union(other.hashes), removals: removals, keys: keys, seen: seen)
+        EndedTokens(hashes: hashes.union(other.hashes), removals: removals, keys: keys)
     }
 
     var lines: [[UInt8]] {
-        var entries: [[UInt8]] = []
-        for hash in hashes.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+        let tokens = hashes.sorted { $0.lexicographicallyPrecedes($1) }.map { hash -> [UInt8] in
             var object = JSONObject()
             object.write(Self.hash, hash)
-            entries.append(object.finished())
+            return object.finished()
         }
-        for (name, last) in removals.sorted(by: { $0.key < $1.key }) {
+        let versions = Self.lines(of: removals) { $0.write(Self.version, $1) }
+        let points = Self.lines(of: keys) { $0.write(Self.key, $1) }
+        return Self.head.preceding(tokens + versions + points)
+    }
+
+    /// One for each caller.
+    private static func lines<Value>(
+        of values: [String: Value], write: (inout JSONObject, Value) -> Void
+    ) -> [[UInt8]] {
+        values.sorted { $0.key < $1.key }.map { entry -> [UInt8] in
             var object = JSONObject()
-            object.write(Self.caller, name)
-            object.write(Self.version, last)
-            entries.append(object.finished())
+            object.write(Self.caller, entry.key)
+            write(&object, entry.value)
+            return object.finished()
         }
-        for (name, key) in keys.sorted(by: { $0.key < $1.key }) {
-            var object = JSONObject()
-            object.write(Self.caller, name)
-            object.write(Self.key, key)
-            entries.append(object.finished())
-        }
-        for (name, list) in seen.sorted(by: { $0.key < $1.key }) {
-            var object = JSONObject()
-            object.write(Self.caller, name)
-            object.write(Self.seenHashes, list)
-            entries.append(object.finished())
-        }
-        return Self.head.preceding(entries)
     }
 }

@@ -74,7 +74,7 @@ final class GatewayLock: ServiceLifecycle.Service {
     /// Those whose tokens work.
     var invitees: [Invitee] {
         let access = callers.withLock { $0 }
-        return holders.filter { !access.refuses($0) }.map { Invitee(name: $0.name, role: $0.role) }
+        return holders.filter { access.canAdmit($0) }.map { Invitee(name: $0.name, role: $0.role) }
     }
 
     /// Lets a request in, before its body is read.
@@ -85,8 +85,9 @@ final class GatewayLock: ServiceLifecycle.Service {
         guard settings.tokensFile != nil || settings.callsPerMinute != nil,
             let roles = route.map(\.roles) ?? Role.allCases
         else { return .open }
-        let holder = head.credentials("bearer").flatMap(holder(of:))
-        try limit(holder.map { .token($0.name) } ?? .address(address))
+        let holder = head.credentials("bearer").flatMap { self.holder(of: $0, proof: head.fields.tokenProof) }
+        // A thief's ended token must not use up the limit of its name.
+        if let holder, !holder.hasEnded { try limit(.token(holder.name)) } else { try limit(.address(address)) }
         guard settings.tokensFile != nil else { return .open }
         guard let holder else {
             guard route?.takesCaller != true || head.credentials("renclave") == nil else { return .caller }
@@ -100,9 +101,10 @@ final class GatewayLock: ServiceLifecycle.Service {
         return .token(Invitee(name: holder.name, role: holder.role))
     }
 
-    private func holder(of token: Substring) -> (name: String, role: Role, hasEnded: Bool)? {
+    private func holder(of token: Substring, proof: String?) -> (name: String, role: Role, hasEnded: Bool)? {
         if let holder = tokens.withLock({ $0?.read })?.holder(of: token) {
-            return (holder.name, holder.role, callers.withLock { $0.refuses(holder) })
+            let access = callers.withLock { $0 }
+            return (holder.name, holder.role, !access.admits(holder, proof: proof))
         }
         return sessions.name(ofToken: token, at: Moment.now.milliseconds).map { ("\($0) (passkey)", .approver, false) }
     }
@@ -174,8 +176,9 @@ extension RequestError {
     static let removedCaller = RequestError(
         .badToken,
         message: "This access token no longer works, because the members removed its caller or replaced its key.",
-        hint: "ask the gateway's operator for a new token with the name of your caller. On a server, they run sudo "
-            + "renclave server invite NAME --renew, and you pass that invitation to renclave join, which keeps your key"
+        hint: "use it with the caller's present key, or ask the gateway's operator for a new token with the name of "
+            + "your caller. On a server, they run sudo renclave server invite NAME --renew, and you pass that "
+            + "invitation to renclave join, which keeps your key"
     )
 
     static let tokenRequired = RequestError(

@@ -106,6 +106,7 @@ extension ClientHead {
         /// Whether a peer has passed the request on, so that it goes no further.
         private(set) var isPassed = false
         private(set) var position: String?
+        private(set) var tokenProof: String?
 
         init(_ headers: HTTPHeaders) {
             for (name, value) in headers { add(name.lowercased(), Self.trimmingEnd(value)) }
@@ -129,6 +130,7 @@ extension ClientHead {
             case "origin": origins.append(value)
             case "renclave-passed": isPassed = true
             case "renclave-position": position.join(value)
+            case "renclave-token-proof": tokenProof.join(value)
             case "sec-fetch-site": isCrossSite = isCrossSite || value.lowercased() == "cross-site"
             case "traceparent": traceParent.join(value)
             case "transfer-encoding": transferEncoding.join(value)

@@ -5,17 +5,16 @@ import Contract
 import Foundation
 import ServerCredentials
 import Testing
+import TextFormats
 import VectorKit
 
 @testable import HostGateway
 
 extension CallerAccess {
     /// One look at the rules of the gateway's own enclave.
-    fileprivate mutating func end(
-        _ removals: Removals, keys: Keys = [:], isFrozen: Bool = false, among tokens: [TokensFile<Role>.Holder]
-    ) {
+    fileprivate mutating func end(_ removals: Removals, keys: Keys = [:], among tokens: [TokensFile<Role>.Holder]) {
         suspend(removals, keys: keys)
-        settle(isFrozen: isFrozen, among: tokens)
+        settle(among: tokens)
     }
 }
 
@@ -112,53 +111,42 @@ struct CallerAccessTests {
         #expect(access.refuses(old) && !access.refuses(renewed))
     }
 
-    @Test("a token that was issued during a freeze outlives a restart and one new key", arguments: [true, false])
-    func issuedDuringFreeze(isStillFrozen: Bool) throws {
-        var access = try accessAfterStart()
-        access.end([:], keys: Self.keys(1), isFrozen: true, among: [old, renewed])
-        access = try restarted(access)
-        access.end([:], keys: Self.keys(1), isFrozen: isStillFrozen, among: [old, renewed])
-        access.end([:], keys: Self.keys(2), among: [old, renewed])
-        #expect(access.refuses(old) && access.refuses(renewed) != isStillFrozen)
-        access.end([:], keys: Self.keys(3), among: [renewed])
-        #expect(access.refuses(renewed))
-    }
+    // The keys 2 and 3, with their proofs of the renewed token, from Python's `cryptography`.
+    private static let stolenKey = (
+        x: "7cf27b188d034f7e8a52380304b51ac3c08969e277f21b35a60b48fc47669978",
+        proof: "1e3c18fc1238619c2ff0260109cbc1a07b2f97e64f303ab13790b44f749efd1f"
+            + "f94fb0d48cc701ce8c6dff809b290773b10130d906ea4c9f732115373d7865ea"
+    )
+    private static let newKey = (
+        x: "5ecbe4d1a6330a44c8f7ef951d4bf165e6c6b721efada985fb41661bc6e7fd6c",
+        proof: "5f0270490b456eb33f0f33db3f61339a43db2e7dc0947f9794e699609ca861b3"
+            + "0de0611b11d7a396ca09094cead73a4db77ab8e82eb965cd095f624ef4cfe798"
+    )
 
-    @Test("a gateway that was down or locked during a change ends only the old token", arguments: [true, false])
-    func missedChange(isRemoval: Bool) throws {
-        let removals: CallerAccess.Removals = isRemoval ? ["payouts": 1] : [:]
-        let keys: CallerAccess.Keys = isRemoval ? [:] : Self.keys(2)
-        var access = try accessAfterStart()
-        access.suspend(removals, keys: keys)
-        #expect(access.refuses(old) && !access.refuses(renewed))
-        access.end(removals, keys: keys, among: [old, renewed])
-        access.end([:], keys: Self.keys(2), among: [old, renewed])
-        #expect(access.refuses(old) && !access.refuses(renewed))
-    }
-
-    @Test("a backup from before the new key spares a new server's token, and ends the one that it no longer lists")
-    func restoredBackup() throws {
-        var access = try accessAfterStart()
-        access.suspend([:], keys: Self.keys(1))
-        access.end([:], keys: Self.keys(2), among: [renewed])
-        #expect(access.refuses(old) && !access.refuses(renewed))
-    }
-
-    @Test("a token that is first seen after a start, under the old key, ends with that key")
-    func firstSeenAfterStart() throws {
-        var access = try accessAfterStart()
-        access.end([:], keys: Self.keys(1), among: [renewed])
-        #expect(access.ended.seen == ["payouts": [renewed.hash]])
-        access.end([:], keys: Self.keys(2), among: [renewed])
-        #expect(access.refuses(renewed))
-    }
-
-    @Test("a gateway that is upgraded during a freeze counts every token as old")
-    func withoutRecord() {
+    @Test(
+        "a token from a gateway's absence works only with the new key, whichever rules it returns under",
+        arguments: [true, false])
+    func issuedWhileAway(returnsUnderOldRules: Bool) throws {
+        let before: CallerAccess.Keys = ["payouts": try #require(Hex.decode(Self.stolenKey.x))]
+        let after: CallerAccess.Keys = ["payouts": try #require(Hex.decode(Self.newKey.x))]
         var access = CallerAccess()
-        access.end([:], keys: Self.keys(1), isFrozen: true, among: [old])
-        access.end([:], keys: Self.keys(2), among: [old])
-        #expect(access.refuses(old))
+        access.end([:], keys: before, among: [old])
+        access = try restarted(access)
+        if returnsUnderOldRules { access.end([:], keys: before, among: [old, renewed]) }
+        access.end([:], keys: after, among: [old, renewed])
+        #expect(access.admits(renewed, proof: Self.newKey.proof) && access.canAdmit(renewed))
+        let others: [String?] = [nil, "", "no digits", Self.stolenKey.proof]
+        for proof in others { #expect(!access.admits(renewed, proof: proof)) }
+        #expect(!access.admits(old, proof: Self.newKey.proof))
+    }
+
+    @Test("no proof revives the token of a removed caller")
+    func proofAfterRemoval() throws {
+        let keys: CallerAccess.Keys = ["payouts": try #require(Hex.decode(Self.stolenKey.x))]
+        var access = CallerAccess()
+        access.end([:], keys: keys, among: [renewed])
+        access.end(["payouts": 1], among: [renewed])
+        #expect(!access.admits(renewed, proof: Self.stolenKey.proof) && !access.canAdmit(renewed))
     }
 
     @Test("a new key that only a peer has shown ends no token for good")
@@ -180,14 +168,13 @@ struct CallerAccessTests {
         #expect(access.refuses(old))
     }
 
-    @Test("the file of version 37 still refuses its token, and is written the same")
+    @Test("the file of version 37 still refuses its token")
     func sample() throws {
         let bytes = try Data(contentsOf: Vectors.ownFolder.appending(path: "files/37/audit.jsonl.revoked"))
         let lines = [UInt8](bytes).split(separator: UInt8(ascii: "\n")).map { Array($0) }
         let ended = try #require(EndedTokens(head: lines[0], lines: Array(lines.dropFirst())))
         let hash = try #require(ended.hashes.first)
         #expect(CallerAccess(ended: ended).refuses(Token(name: "payouts", role: .seed, hash: hash)))
-        #expect(ended.seen.mapValues(\.count) == ["payouts": 1, "refunds": 0])
-        #expect(ended.removals == ["payouts": 1] && ended.lines == lines)
+        #expect(ended.removals == ["payouts": 1] && Array(ended.keys.keys) == ["refunds"])
     }
 }

@@ -57,7 +57,7 @@ class EthereumNode(JSONServer):
 class HostileGateway(JSONServer):
     """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
-    HEADERS = ("Authorization", "Renclave-Position")
+    HEADERS = ("Authorization", "Renclave-Position", "Renclave-Token-Proof")
     TIMED = ("/reports", "/enclave/info", "/rules", "/budgets", "/audit/", "/uploads")
     hides_log = False
 

@@ -11,6 +11,7 @@ import pytest
 from backed_up import DATA, agree, back_up, join_caller, start_paying
 from base_chain import NORTHWIND, base_node, dollars_of
 from imported_keys import ETHEREUM
+from instances import wait_until
 from invited_team import Team
 
 SURVIVORS = "alice", "bob"
@@ -218,6 +219,8 @@ def test_a_key_under_an_existing_name_is_compared(team):
     assert "replace the key of payouts" in team.run("payouts", "status")
     team.run("alice", *add, "--replace", "--words", "other words", code=1)
     agree(team, "alice", "bob", *add[1:], "--replace", "--words", words)
+    wait_until("the token alone is refused", lambda: team.call("payouts", "/uploads")[0] == 401)
+    assert "Signatures" in team.run("payouts", "audit", "verify"), "the new key proves the old token"
     team.renew_revoked("payouts")
     assert join_caller(team, "alice") == words, "the new invitation keeps the new key"
     assert "--replace" not in team.run("alice", "status")

@@ -11,7 +11,7 @@ import Protocol
 package import Session
 import Synchronization
 
-/// Calls the gateway for one command: no redirects, no retries, and a size limit for answers.
+/// Calls the gateway for one command: no redirects, no retries after a failure, and a size limit for answers.
 package struct GatewayClient: Sendable {
     /// The longest answer, in bytes.
     static let bodyLimit = Limits.frameBytes(bodyBytes: Limits.largestBodyBytes)
@@ -116,7 +116,13 @@ package struct GatewayClient: Sendable {
             request.headers.add(name: "Authorization", value: header)
         }
         if let claim { request.headers.add(name: LogClaim.header, value: claim.text) }
+        let knownProof = signer == nil ? credentials.tokenProof : nil
+        if let knownProof { request.headers.add(name: TokenProof.header, value: knownProof) }
         var answer = try await exchange(request)
+        if answer.status == 401, signer == nil, knownProof == nil, let proof = shared.proveToken() {
+            request.headers.add(name: TokenProof.header, value: proof)
+            answer = try await exchange(request)
+        }
         for _ in 0..<Self.longestRateLimit {
             guard answer.status == 429, let pause, (try? await pause(.seconds(1))) != nil else { break }
             answer = try await exchange(request)
@@ -152,6 +158,14 @@ private final class SharedCredentials: Sendable {
     let current: Mutex<GatewayCredentials>
 
     init(_ credentials: GatewayCredentials) { current = Mutex(credentials) }
+
+    /// nil without a token or a caller's key.
+    func proveToken() -> String? {
+        current.withLock { credentials -> String? in
+            credentials.proveToken()
+            return credentials.tokenProof
+        }
+    }
 }
 
 extension CommandFailure {

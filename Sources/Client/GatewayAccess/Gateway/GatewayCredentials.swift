@@ -16,6 +16,9 @@ package struct GatewayCredentials: Sendable {
     private(set) var tls: TLSConfiguration?
     private var hasNamedAuthorities = false
     private var profiles: Profiles?
+    private var session: (any ToolSession)?
+    /// nil until a gateway has refused the token by itself.
+    private(set) var tokenProof: String?
 
     init() {}
 
@@ -39,6 +42,7 @@ package struct GatewayCredentials: Sendable {
         )
         hasNamedAuthorities = authorities != nil
         profiles = Profiles(in: session)
+        self.session = session
         guard authorities ?? chain ?? key != nil else { return }
         let misuse = CommandFailure.misuse(
             "RENCLAVE_CA_FILE and RENCLAVE_CERT_FILE must contain PEM certificates, and RENCLAVE_KEY_FILE must "
@@ -69,6 +73,14 @@ package struct GatewayCredentials: Sendable {
             completed.tls?.trustRoots = .certificates(authorities)
         }
         return completed
+    }
+
+    /// Signs the token with the command's caller key, if it has one. Otherwise the gateway's refusal stands.
+    mutating func proveToken() {
+        guard tokenProof == nil, let token, let session,
+            let file = session.environment(CallerKey.variable) ?? profiles?.callerKey
+        else { return }
+        tokenProof = try? CallerKey(file: file, in: session).proof(of: token)
     }
 
     /// The installed token goes only to this machine.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAPI
 import Primitives
 import Quorum
 import Rules
@@ -13,6 +14,9 @@ package import TextFormats
 package final class CallerKey: Sendable {
     /// Gives the `Authorization` of a call.
     package typealias Signer = @Sendable (Call, [UInt8]) throws -> String
+
+    /// The environment variable that names the file.
+    package static let variable = "RENCLAVE_CALLER"
 
     /// What precedes the 32 bytes of a key on P-256 in DER: PKCS #8 with and without the public key, and SEC 1.
     private static let prefixes = [
@@ -100,6 +104,13 @@ package final class CallerKey: Sendable {
             }
         }
         return text
+    }
+
+    /// The value of a `TokenProof`.
+    func proof(of token: String) throws -> String {
+        let digest = SHA256.digest(TokenProof.message(forToken: SHA256.digest(Array(token.utf8))))
+        let signature = try scalar.withBytes { try P256.sign(digest: digest, scalar: $0) }
+        return Hex.encode(signature)
     }
 
     /// The `Authorization` of a call.

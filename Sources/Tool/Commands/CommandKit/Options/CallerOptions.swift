@@ -23,7 +23,7 @@ package struct CallerOptions: ParsableArguments {
     /// Whether the option or the environment names a key.
     package func isNamed(in session: CommandSession) -> Bool { namedFile(in: session) != nil }
 
-    private func namedFile(in session: CommandSession) -> String? { caller ?? session.environment("RENCLAVE_CALLER") }
+    private func namedFile(in session: CommandSession) -> String? { caller ?? session.environment(CallerKey.variable) }
 
     private func file(in session: CommandSession) -> String? {
         namedFile(in: session) ?? Profiles(in: session).callerKey

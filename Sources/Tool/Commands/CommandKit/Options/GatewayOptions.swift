@@ -72,20 +72,27 @@ package struct GatewayOptions: ParsableArguments {
 
 extension CommandSession {
     /// The session in which a command's `--url` stands in for `RENCLAVE_URL`. So all its groups of options choose the
-    /// same profile, and none takes the quorum file of one gateway to another.
+    /// same profile, and none takes the quorum file of one gateway to another. Likewise, `--caller` stands in for
+    /// `RENCLAVE_CALLER`, so that every client of the gateway can prove its token with that key.
     func addressed(by command: any ToolCommand, _ arguments: [String]) -> CommandSession {
+        var given: [String: String] = [:]
         // Reflection is slow.
-        guard arguments.contains(where: { $0.hasPrefix("--url") }) else { return self }
-        guard let url = Self.gatewayOptions(in: command)?.url else { return self }
+        if arguments.contains(where: { $0.hasPrefix("--url") }) {
+            given[GatewayAddress.variable] = Self.options(GatewayOptions.self, in: command)?.url
+        }
+        if arguments.contains(where: { $0.hasPrefix("--caller") }) {
+            given[CallerKey.variable] = Self.options(CallerOptions.self, in: command)?.caller
+        }
+        guard !given.isEmpty else { return self }
         return CommandSession(
-            environment: { [environment] name in name == GatewayAddress.variable ? url : environment(name) },
+            environment: { [environment, given] name in given[name] ?? environment(name) },
             input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap, pins: pins)
     }
 
-    private static func gatewayOptions(in value: Any) -> GatewayOptions? {
-        if let options = value as? GatewayOptions { return options }
+    private static func options<Group>(_ group: Group.Type, in value: Any) -> Group? {
+        if let found = value as? Group { return found }
         for child in Mirror(reflecting: value).children {
-            if let options = gatewayOptions(in: child.value) { return options }
+            if let found = options(group, in: child.value) { return found }
         }
         return nil
     }

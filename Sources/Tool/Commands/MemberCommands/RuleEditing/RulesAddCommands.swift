@@ -84,9 +84,7 @@ struct RulesAddCallerCommand: ToolCommand {
             if let other {
                 draft.replaceKey(of: try sources.confirmed(other))
                 return session.output.remark(
-                    "Note: The new key also revokes the caller's token, unless that was issued during the current "
-                        + "freeze. Once the rules are active, renew it on the server: sudo renclave server invite "
-                        + "\(name.shellWord) --renew")
+                    "Note: Once the rules are active, the caller's token works only together with the new key.")
             }
             guard publicKey == nil, comparison.words.isEmpty else { return }
             throw CommandFailure.failed(
