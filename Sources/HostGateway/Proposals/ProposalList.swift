@@ -83,10 +83,11 @@ extension RulesProposal {
     static func identifier(of document: String) -> [UInt8] { Array(Array(document.utf8).sha256.prefix(16)) }
 
     /// Whether it was made from rules that have been replaced since, so that it would undo the later change. An
-    /// approval names those rules. Without one, only the times tell.
+    /// approval names those rules. Without one, the gateway's own note does, or else the times.
     func isOvertaken(by activeVersion: UInt64, among others: [RulesProposal]) -> Bool {
         let bases = approvals.compactMap(\.given.base)
         guard bases.isEmpty else { return bases.contains { $0.version < activeVersion } }
+        if let baseVersion { return baseVersion < activeVersion }
         return others.contains { $0.version <= activeVersion && ($0.loadedAt ?? 0) > proposedAt }
     }
 

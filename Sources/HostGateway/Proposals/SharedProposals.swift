@@ -73,6 +73,12 @@ final class SharedProposals: StoreHolder {
 
     subscript(identifier: [UInt8]) -> RulesProposal? { all.first { $0.identifier == identifier } }
 
+    /// Of the enclave's rules; nil if it has none.
+    var activeVersion: Int64? {
+        guard let known = floor.withLock({ $0 }), known.activeVersion > 0 else { return nil }
+        return Int64(clamping: known.activeVersion)
+    }
+
     /// - Returns: false if there is no room.
     func add(_ proposal: RulesProposal) -> Bool {
         let floor = floor.withLock { $0 } ?? Floor()

@@ -48,8 +48,9 @@ struct ProposalRoutes: RouteGroup {
         // A load that was noticed only later would seem to have overtaken this proposal.
         await proposals.lookAtEnclave(requestIdentifier: received.requestIdentifier)
         let version = try JSONNode(parsing: Array(document.utf8)).object().required("version").number(in: 1...(1 << 53))
-        let proposal = try RulesProposal(
+        var proposal = try RulesProposal(
             body, identifier: identifier, version: Int64(version), at: Moment.now.milliseconds)
+        proposal.baseVersion = proposals.activeVersion
         guard proposals.all.count(where: { $0.state == .waiting }) < ProposalList.mostWaiting, proposals.add(proposal)
         else { throw RequestError.tooManyProposals }
         webhook?.send(.waiting(proposal))

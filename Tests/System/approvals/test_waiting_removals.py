@@ -4,6 +4,7 @@
 
 import json
 
+import pytest
 from json_servers import HostileGateway
 from people import restart
 from proposals import FIRST, NORTHWIND, SOUTH, Board
@@ -45,7 +46,9 @@ def test_a_freeze_ends_only_for_members_who_name_the_waiting_removal(company, st
     assert board.pay(FIRST) == "signed"
 
 
-def test_a_proposal_without_approvals_does_not_bring_back_a_key_that_was_replaced_meanwhile(company):
+@pytest.mark.parametrize("is_loaded_from_file", [False, True])
+def test_a_proposal_without_approvals_does_not_bring_back_a_key_that_was_replaced_meanwhile(
+        company, is_loaded_from_file):
     board, (alice, bob, carol) = Board(company).open(), company.people
     alice.run(board.gateway, "freeze", "--yes")
     new_key = json.loads(alice.run(None, "caller", "create", "fresh").stdout)["public_key"]
@@ -53,8 +56,18 @@ def test_a_proposal_without_approvals_does_not_bring_back_a_key_that_was_replace
     removal = board.propose(alice)
     addition = board.propose_receiver(carol, "Northwind", NORTHWIND)
     assert board.listed()[addition]["version"] > board.listed()[removal]["version"]
-    for person in alice, bob:
-        board.approve(person, removal, "--keep-frozen")
+    if is_loaded_from_file:
+        carol.run(board.gateway, "inbox", "reject", removal, "--reason", "by file instead", "--yes")
+        with (alice.home / "rules.json").open("a") as file:
+            file.write("\n")  # No proposal has this very text.
+        alice.run(None, "rules", "approve", "rules.json", "--yes", "--keep-frozen")
+        for name in "rules.json", "rules.json.approvals":
+            alice.send(name, bob)
+        bob.run(None, "rules", "approve", "rules.json", "--yes", "--keep-frozen")
+        bob.run(board.gateway, "rules", "load", "rules.json")
+    else:
+        for person in alice, bob:
+            board.approve(person, removal, "--keep-frozen")
 
     assert "is outdated" in board.approve(bob, addition, "--lift-freeze", code=1)
     for person in bob, carol:

@@ -125,7 +125,9 @@ extension RulesProposal {
         let loadedLater = Set(others.filter { $0.loadedAt ?? 0 > proposedAt }.map(\.hash))
         func fits(_ rules: SigningRules) -> Bool {
             guard rules.quorumKey == quorumKey, rules.version < version else { return false }
-            return approved.map { $0 == rules.hash } ?? !loadedLater.contains(rules.hash)
+            if let approved { return approved == rules.hash }
+            if let baseVersion { return baseVersion == rules.version }
+            return !loadedLater.contains(rules.hash)
         }
         let memory = RulesMemory(quorumKey: quorumKey, in: session)
         var known = try memory.versions().compactMap { try memory.approved(version: $0)?.rules }

@@ -69,6 +69,8 @@ package struct RulesProposal: Equatable, Sendable {
     package var grants: [SignedText] = []
     package var drop: Drop?
     package var loadedAt: Int64?
+    /// Of the rules that were active when it was proposed; nil if none were, and from an earlier release.
+    package var baseVersion: Int64?
     /// Not stored: the gateway finds it out each time.
     package var isOutdated = false
 
@@ -138,6 +140,8 @@ extension RulesProposal {
         let loadedAt = Field(
             "loaded_ms", Whole<Int64>(ApprovalText.times).optional,
             "When a gateway first saw these rules become active.")
+        let baseVersion = Field(
+            "base_version", Whole<Int64>(1...1 << 53).optional, "The version that was active when it was proposed.")
     }
 
     /// All fields.
@@ -156,6 +160,7 @@ extension RulesProposal {
         grants = try body.texts(keys.grants)
         drop = try body[keys.drop].map { body throws(RequestError) in try Drop(body, at: body[Self.time]) }
         loadedAt = try body[keys.loadedAt]
+        baseVersion = try body[keys.baseVersion]
         isOutdated = try body[keys.state] == .outdated
     }
 
@@ -184,6 +189,7 @@ extension RulesProposal {
             }
         }
         object.write(keys.loadedAt, loadedAt)
+        object.write(keys.baseVersion, baseVersion)
     }
 
     /// As an object.
