@@ -237,10 +237,26 @@ struct RulesForecast {
     }
 
     private func refusal(of use: WalletUse, by caller: String) -> Outcome {
-        guard let (rule, failure) = rules.nearest(to: use, by: caller) else {
+        guard let (rule, failure) = rules.nearest(to: use.declaringRecipient, by: caller) else {
             return Outcome(reason: .notPermitted, explanation: "The signer's caller has no rule for this chain.")
         }
-        let cause = rules.refusal(of: use, closest: rule, failure, noun: "payment")
+        var cause = rules.refusal(of: use, closest: rule, failure, noun: "payment")
+        if failure.name == .receivers, rule.receivers.ownWallets != nil, use.ownRecipient == nil {
+            cause += " To move money between a deposit wallet and your other wallets, use renclave sweep."
+        }
         return Outcome(reason: .notPermitted, explanation: cause)
+    }
+}
+
+extension WalletUse {
+    /// The same use, with its recipient declared as a wallet that no rule lists. The rules decide alike, but don't
+    /// advise `to_wallet`, which a row can't have.
+    fileprivate var declaringRecipient: WalletUse {
+        guard ownRecipient == nil, let intent, let paid = intent.transfers.first(where: { !$0.isFee }) else {
+            return self
+        }
+        var use = self
+        use.ownRecipient = OwnRecipient(origin: nil, walletID: [], address: paid.receiver.address, paidBy: intent)
+        return use
     }
 }
