@@ -87,9 +87,9 @@ package struct Signer: Sendable {
         rpc = RPCEndpoint(
             methods: EthereumMethods(
                 accounts: accounts, chain: chain, payments: sender, waiter: waiter, result: options.result,
-                screens: screens),
+                screens: screens, watchedType: served.watchedType),
             monitor: monitor)
-        web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
+        web3Signer = Web3SignerCalls(accounts: accounts, chain: chain, watchedType: served.watchedType)
         wallets = WalletProxy(
             client: client, wallets: ServedWallets(all: options.wallets, rules: rules), accounts: accounts,
             chain: chain, signedIDs: SignedIDs(journal: served.journal, payments: served.payments),

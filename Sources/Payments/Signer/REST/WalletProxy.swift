@@ -205,21 +205,13 @@ struct WalletProxy: Sendable {
                 fields, replacing: expired, ofWallet: completed.members + sharedWallet))
     }
 
-    /// A program with a sweeper of its own must not move deposits that the backend hasn't credited.
     private func requireUnwatched(_ members: WrittenJSON.Members, isOwn: Bool) async throws {
         func text(_ name: String) throws -> String? {
             try members.first { $0.name == name }?.value?.node(named: name).string()
         }
         guard let type = try text(WalletCalls.source.seedType.name) else { return }
-        let origin = try WalletSource(seedType: type, seedData: text(WalletCalls.source.seedData.name)).origin
-        do {
-            guard try await watchedType.covers(origin, isOwn: isOwn, isFresh: false) else { return }
-        } catch  where isOwn {
-            // The wallets that the signer was started with sign without a journal.
-            return
-        }
-        let refusal = SignerError.watchedWallet
-        throw RequestError(.notPermitted, message: refusal.sentence, hint: refusal.hint)
+        let wallet = try WalletSource(seedType: type, seedData: text(WalletCalls.source.seedData.name))
+        try await watchedType.requireUnwatched(wallet, isOwn: isOwn)
     }
 
     // MARK: The answer

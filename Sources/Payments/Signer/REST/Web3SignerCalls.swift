@@ -14,6 +14,7 @@ import TextFormats
 struct Web3SignerCalls: Sendable {
     let accounts: Accounts
     let chain: ChainIdentity
+    let watchedType: WatchedType
 
     /// `GET /healthcheck`. The signer is up while it reaches an enclave with a quorum key.
     ///
@@ -65,6 +66,7 @@ struct Web3SignerCalls: Sendable {
             throw data.refusal(.badTransaction, "is not the exact signing payload of this transaction", hint: hint)
         }
         try await chain.require(transaction.chainID)
+        try await watchedType.requireUnwatched(account.payer.wallet, isOwn: true)
         var signature = try await accounts.sign(transaction, as: account).signature
         signature[64] += 27
         return SignerResponse(text: "0x" + Hex.encode(signature))

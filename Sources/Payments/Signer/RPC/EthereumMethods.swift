@@ -58,6 +58,7 @@ struct EthereumMethods: Sendable {
     let result: SignerOptions.ResultForm
     /// Whether the signer has a screening program.
     let screens: Bool
+    let watchedType: WatchedType
 
     func answer(_ method: Method, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON {
         switch method {
@@ -103,10 +104,10 @@ struct EthereumMethods: Sendable {
             return try request(message: given[0], as: given[1])
         case .signTypedData, .signTypedData4, .signTypedDataForGeth:
             let given = try call.arguments("address", "typed data")
-            return try accounts.request(.typedData, given[1], as: accounts.account(given[0]))
+            return try await request(typedData: given[1], as: given[0])
         case .signData:
             let given = try call.arguments("content type", "address", "data")
-            return try request(given[2], ofType: given[0], as: given[1])
+            return try await request(given[2], ofType: given[0], as: given[1])
         }
     }
 
@@ -147,8 +148,16 @@ struct EthereumMethods: Sendable {
 
     private func request(_ given: TransactionFields) async throws -> SignatureRequest<SignedTransaction> {
         let account = try accounts.account(given.required("from"))
+        try await watchedType.requireUnwatched(account.payer.wallet, isOwn: true)
         let fields = try await chain.completing(given)
         return try accounts.request(fields.transaction(), as: account)
+    }
+
+    /// A permit moves tokens too.
+    private func request(typedData: JSONNode, as address: JSONNode) async throws -> SignatureRequest<WrittenJSON> {
+        let account = try accounts.account(address)
+        try await watchedType.requireUnwatched(account.payer.wallet, isOwn: true)
+        return try accounts.request(.typedData, typedData, as: account)
     }
 
     /// Digits after `0x` stand for bytes. Anything else is text, as in Web3Signer and MetaMask.
@@ -162,14 +171,14 @@ struct EthereumMethods: Sendable {
 
     private func request(
         _ data: JSONNode, ofType type: JSONNode, as address: JSONNode
-    ) throws -> SignatureRequest<WrittenJSON> {
+    ) async throws -> SignatureRequest<WrittenJSON> {
         switch try type.string() {
         case "text/plain":
             return try request(message: data, as: address)
         case "data/typed":
             // geth sends the JSON in hexadecimal digits.
             let content = (try? JSONNode(parsing: data.hex(), name: data.path)) ?? data
-            return try accounts.request(.typedData, content, as: accounts.account(address))
+            return try await request(typedData: content, as: address)
         default:
             throw type.refusal(
                 .notSupported, "must be text/plain or data/typed, because the rules can't evaluate other data")

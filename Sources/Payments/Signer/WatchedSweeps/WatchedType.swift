@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
+import GatewayAccess
 import Intent
 import PaymentJournal
+import SignerAPI
 import Timing
 
 /// Which wallets the signer's journal has watched. Every signer asks it, also one without a node.
@@ -58,6 +61,19 @@ actor WatchedType {
         let data = Array(origin.data.utf8)
         if !isOwn || StoredWallet.number(in: data) != nil { return true }
         return try await read { try $0.hasWallet(withData: data) } == true
+    }
+
+    /// For a signature that no engine asks for. A program with a sweeper of its own must not move deposits that the
+    /// backend hasn't credited.
+    func requireUnwatched(_ wallet: WalletSource, isOwn: Bool) async throws {
+        do {
+            guard try await covers(wallet.origin, isOwn: isOwn, isFresh: false) else { return }
+        } catch  where isOwn {
+            // The wallets that the signer was started with sign without a journal.
+            return
+        }
+        let refusal = SignerError.watchedWallet
+        throw RequestError(.notPermitted, message: refusal.sentence, hint: refusal.hint)
     }
 
     /// A signer without a node has its journal in a folder, and doesn't create or migrate it for this.
