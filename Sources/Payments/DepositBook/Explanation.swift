@@ -118,7 +118,10 @@ package struct Explanation: Sendable {
     /// Ends the search, because no node returns the page that `step` asked for.
     package mutating func endHistory() {
         guard result == nil else { return }
-        finish(walk.best.map(Result.explained) ?? .failed(.noHistory))
+        guard let start = walk.best, start.coversNoticed || !book.status.isReopened else {
+            return finish(.failed(.noHistory))
+        }
+        finish(.explained(start))
     }
 
     /// - Parameter found: milliseconds since 1970, by block.
@@ -136,7 +139,7 @@ package struct Explanation: Sendable {
     /// wrong balance there.
     private var floor: Int64 {
         let trustsOrigin = reading.depth != .full && !book.status.isOutdated(by: reading.terms) && failures % 4 != 3
-        return trustsOrigin ? max(-1, book.status.origin - 1) : -1
+        return trustsOrigin && !book.status.isReopened ? max(-1, book.status.origin - 1) : -1
     }
 
     /// Tries to do without history, by assuming that nothing is missing from this block on.

@@ -51,7 +51,7 @@ package struct HoldingStatus: Equatable, Sendable {
     var origin: Int64 = -1
     /// The block at which an operator last accepted a difference.
     var acceptedAt: Int64 = -1
-    /// The booked outflows after `origin`, oldest first.
+    /// The booked outflows after `origin`, and those that it's reopened for, oldest first.
     var outflows: [Outflow] = []
     /// The blocks in which rounds have seen transfers that aren't booked yet.
     var noticed: ClosedRange<Int64>?
@@ -64,6 +64,9 @@ package struct HoldingStatus: Equatable, Sendable {
 
     var verifiedAmount: Amount { verified?.amount ?? .zero }
     var verifiedBlock: Int64 { verified?.block ?? -1 }
+
+    /// Whether an explanation must read blocks again that were verified without an outflow.
+    var isReopened: Bool { noticed.map { $0.lowerBound <= verifiedBlock } ?? false }
 
     /// Whether dust may now count as deposits.
     func isOutdated(by terms: BookTerms) -> Bool { terms.minimum < minimum && verifiedAmount != .zero }

@@ -136,6 +136,32 @@ def test_an_equal_outflow_that_the_quorum_has_signed_hides_no_deposit(any_watch)
     assert watch.signer.ask("deposit_watch/check", {"data": "1"})[1]["balances"][0]["sweepable"] == "100"
 
 
+@pytest.mark.both_stores
+def test_an_equal_outflow_hides_no_deposit_if_it_was_signed_before_the_watch_and_mined_days_later(watch):
+    def round_on_day(day):
+        ledger.finalize()
+        watch.node.chain.blocks[watch.node.chain.finalized].time += day * DAY
+        watch.time.run("deposit-addresses")
+        watch.time.run("deposits", DAY)
+
+    ledger, business = watch.start().ledger, watch.business
+    address = business.deposit_address(2)
+    ledger.deposit(address, coins=1)
+    wallet = business.members.caller(business.instance, seed_type="deposit", seed_data="2")
+    move = wallet.call("/sign", chain=ledger.network, transaction=ledger.unsigned(address, business.hot, 50 * DOLLAR),
+                       to_wallet={"wallet_name": "hot"})["signed_transaction"]
+    watch.credit(watch.receive(1, 10)["id"])
+    watch.address(2)
+    round_on_day(2)
+    ledger.omit(watch.pay(2, 50), times=1)
+    ledger.submit(move)
+    ledger.mine()
+    watch.credit(watch.receive(2, 20)["id"])
+    assert offered(watch) == []
+    round_on_day(4)
+    assert offered(watch) == [(2, "50")] and watch.status()["unexplained"] == 0
+
+
 def test_a_restart_keeps_holds_and_a_restore_offers_them_again_unless_the_node_has_pruned_them(watch):
     pruned = watch.start().receive(1, 10)
     watch.hold(pruned["id"])

@@ -282,17 +282,75 @@ struct OtherTransactionTests {
         if before > 0 { scene.receive(before) }
         scene.chain.mine(100)
         let outflow = scene.chain.mine(-100)[0]
-        #expect(scene.agrees && !other.hasEnded(as: outflow, in: scene.journal.book, by: .max))
+        #expect(scene.agrees && finding(of: outflow, in: scene, by: .max) == .pending)
         scene.omitted = [outflow]
         scene.chain.sweeps = [LoggedSweep(outflow)]
         scene.explain(round: [outflow])
         #expect(scene.journal.offered.count == (before > 0 ? 2 : 1))
-        #expect(other.hasEnded(as: outflow, in: scene.journal.book, by: 0))
+        #expect(finding(of: outflow, in: scene) == .ended)
     }
 
-    @Test("If it has moved nothing, it is followed for a day")
+    /// A deposit of 100 comes and goes unseen. Then one of 30 is swept, and one of 40 is credited.
+    private func passedScene() -> (scene: DepositScene, deposit: HoldingTransfer, outflow: HoldingTransfer) {
+        var scene = DepositScene()
+        let deposit = scene.chain.mine(100)[0]
+        let outflow = scene.chain.mine(-100)[0]
+        scene.receive(30, then: .credit)
+        let sweep = scene.chain.sweep(30)
+        scene.explain(round: sweep)
+        scene.receive(40, then: .credit)
+        scene.omitted = [outflow]
+        return (scene, deposit, outflow)
+    }
+
+    @Test("A book that has passed it goes back for the hidden deposit, and keeps what it knew")
+    func passed() {
+        let (begun, _, outflow) = passedScene()
+        var scene = begun
+        #expect(scene.agrees && scene.journal.book.hasPassed(outflow))
+        let outdated = scene.begin()
+        scene.journal.change { $0.reopen(for: outflow, now: 0) }
+        scene.finish(outdated)
+        #expect(!scene.agrees)
+        scene.explain()
+        #expect(scene.listed == ["100 received", "30 swept", "40 credited"] && scene.agrees)
+    }
+
+    @Test("If the node omits or has pruned that deposit, the address is unexplained", arguments: [false, true])
+    func passedWithoutHistory(isPruned: Bool) {
+        let (begun, deposit, outflow) = passedScene()
+        var scene = begun
+        if isPruned { scene.pruned = outflow.block } else { scene.omitted.append(deposit) }
+        scene.journal.change { $0.reopen(for: outflow, now: 0) }
+        scene.explain()
+        #expect(scene.sweepable == .unexplained)
+        scene.accept()
+        #expect(scene.sweepable == .amount(Amount(40)) && !scene.journal.book.hasPassed(outflow))
+    }
+
+    @Test("One that was mined before --deposits-since hides nothing that could be offered")
+    func early() {
+        var scene = DepositScene()
+        scene.chain.mine(100)
+        let outflow = scene.chain.mine(-100)[0].dated
+        scene.terms = BookTerms(minimum: Amount(10), since: HoldingChain.time(of: outflow.block) + 1)
+        #expect(finding(of: outflow, in: scene) == .ended)
+    }
+
+    @Test("If it has moved nothing after a day, it is looked up with growing pauses")
     func unmined() {
-        let ends = [86_400_000, 86_400_001].map { other.hasEnded(as: nil, in: DepositScene().journal.book, by: $0) }
-        #expect(ends == [false, true])
+        let day = BalanceCycle.day
+        #expect([day, day + 1].map { finding(of: nil, in: DepositScene(), by: $0) } == [.pending, .missing])
+        for (missingAt, next) in [(2 * day, 3 * day), (40 * day, 50 * day)] {
+            var missing = other
+            missing.missingAt = missingAt
+            #expect(!missing.isDue(at: next - 1) && missing.isDue(at: next))
+        }
+    }
+
+    private func finding(
+        of outflow: HoldingTransfer?, in scene: DepositScene, by time: Int64 = 0
+    ) -> OtherTransaction.Finding {
+        other.finding(of: outflow, in: scene.journal.book, under: scene.terms, by: time)
     }
 }

@@ -6,13 +6,33 @@ package import DepositBook
 package import Intent
 package import PaymentEngine
 package import SignerAPI
-import TextFormats
+package import TextFormats
 
 /// A signature of a sweep that the journal lacked when it read the audit log.
 package struct StoredSweep: Sendable {
     package let signature: RecoveredSignature
     /// Whether its address's engine has it by now.
     package let isImported: Bool
+}
+
+/// A signature that may become an `OtherTransaction`. The audit log doesn't tell its wallet's seed type.
+package struct OtherSignature: Equatable, Sendable {
+    /// What decides whether the journal keeps it.
+    package enum Kind: Sendable {
+        /// One that didn't ask what is credited.
+        case sweep
+        case ofNamedWallet
+        case ofUnnamedWallet
+    }
+
+    package let kind: Kind
+    /// Without an ID.
+    package let signature: RecoveredSignature
+
+    package init(_ signature: RecoveredSignature, kind: Kind) {
+        self.signature = signature
+        self.kind = kind
+    }
 }
 
 extension Records {
@@ -49,23 +69,23 @@ extension Records {
         }
     }
 
-    // MARK: Transactions that aren't sweeps
+    // MARK: Transactions that aren't sweeps of credited deposits
 
-    /// Keeps those that can have been mined for a watched address since the journal has watched. Their rows have no ID.
-    package func add(otherTransactions signatures: [RecoveredSignature]) throws {
-        guard !signatures.isEmpty, let began = try watch()?.began.milliseconds else { return }
-        let recent = signatures.filter { $0.time + OtherTransaction.lifetime >= began }
-        for own in Dictionary(grouping: recent, by: { [$0.chainID, $0.from] }).values {
-            guard let chain = ChainName(own[0].chainID), let address = chain.address(written: own[0].from),
-                try !wallets(on: chain.network, at: [address.bytes]).isEmpty
-            else { continue }
-            for each in own {
+    /// An unnamed wallet may be watched later, so all of its signatures are kept. Their rows have no ID.
+    package func add(otherTransactions others: [OtherSignature]) throws {
+        guard !others.isEmpty, let began = try watch()?.began.milliseconds else { return }
+        let relevant = others.filter { $0.kind != .sweep || $0.signature.time >= began }
+        for own in Dictionary(grouping: relevant, by: { [$0.signature.chainID, $0.signature.from] }).values {
+            let first = own[0].signature
+            guard let chain = ChainName(first.chainID), let address = chain.address(written: first.from) else {
+                continue
+            }
+            let isWatched = try !wallets(on: chain.network, at: [address.bytes]).isEmpty
+            for each in own where isWatched || each.kind != .ofNamedWallet {
+                let body = String(decoding: each.signature.written.bytes, as: UTF8.self)
                 try database.queue(
                     "INSERT INTO logged_sweeps VALUES (?, ?, ?, '', ?, false) ON CONFLICT DO NOTHING",
-                    [
-                        chain.id, address.description, each.transaction,
-                        String(decoding: each.written.bytes, as: UTF8.self),
-                    ])
+                    [chain.id, address.description, each.signature.transaction, body])
             }
         }
     }
@@ -76,7 +96,7 @@ extension Records {
     package func otherTransactions(of holdings: [TokenHolding]) throws -> [OtherTransaction] {
         guard let chain = holdings.first?.chain else { return [] }
         let byAddress = Dictionary(grouping: holdings, by: \.address.description)
-        let sql = "SELECT body FROM logged_sweeps WHERE chain_id = ? AND id = '' AND address"
+        let sql = "SELECT body FROM logged_sweeps WHERE chain_id = ? AND id = '' AND NOT is_imported AND address"
         var found: [OtherTransaction] = []
         for row in try rows(sql, [chain.id], among: Array(byAddress.keys)) {
             let signature = try RecoveredSignature(response: Array((row["body"] as String).utf8))
@@ -85,16 +105,47 @@ extension Records {
             }
             for holding in byAddress[signature.from] ?? []
             where signature.token == nil || signature.token == holding.token.description {
-                let other = OtherTransaction(holding: holding, id: id, signedAt: signature.time)
-                if try endOfSweep(other.name) == nil { found.append(other) }
+                var other = OtherTransaction(holding: holding, id: id, signedAt: signature.time)
+                guard try endOfSweep(other.name) == nil else { continue }
+                other.isPlainTransfer = signature.token != nil
+                other.missingAt = try endOfSweep(other.nameIfMissing)
+                found.append(other)
             }
         }
         return found
     }
 
-    /// Its holding's book has it by this block, or it has moved nothing.
+    /// Its holding's book has it by this block. A plain transfer's row is never read again.
     package func noteEnd(of other: OtherTransaction, by block: Int64) throws {
         try noteEnd(ofSweep: other.name, by: block)
+        guard other.isPlainTransfer else { return }
+        let chain = other.holding.chain
+        try database.queue(
+            "UPDATE logged_sweeps SET is_imported = true WHERE chain_id = ? AND address = ? AND hash = ? AND id = ''",
+            [chain.id, other.holding.address.description, chain.text(of: other.id)])
+    }
+
+    /// Its row in `ended_sweeps` has this time in place of a block.
+    package func noteMissing(_ other: OtherTransaction, at time: Int64) throws {
+        try database.queue(
+            "INSERT INTO ended_sweeps VALUES (?, ?) ON CONFLICT (id) DO UPDATE SET block = excluded.block",
+            [other.nameIfMissing, time])
+    }
+
+    /// Makes a book go back for the outflows that it has passed, unless a deposit shows that it has booked them.
+    package func reopen(_ holding: TokenHolding, for outflows: [HoldingTransfer], at now: Moment) throws -> HoldingBook
+    {
+        let sql = """
+            SELECT 1 FROM deposits INDEXED BY deposits_by_address
+            WHERE chain_id = ? AND address = ? AND token = ? AND sweep_hash = ? LIMIT 1
+            """
+        return try changeStatus(of: holding) { book in
+            for outflow in outflows {
+                let transaction: any ColumnValue = outflow.transaction
+                guard try database.run(sql, holding.key + [transaction]).isEmpty else { continue }
+                book.reopen(for: outflow, now: now.milliseconds)
+            }
+        }
     }
 
     // MARK: Sweeps whose outcome is unknown
@@ -138,4 +189,5 @@ extension Records {
 
 extension OtherTransaction {
     fileprivate var name: String { "\(holding.chain.text(of: id)) \(holding.token)" }
+    fileprivate var nameIfMissing: String { "\(name) missing" }
 }

@@ -106,7 +106,7 @@ final class HoldingChecks: Sendable {
         let balances = await round.source.balances(of: holdings, at: round.final.number)
         // A holding that has money reports a failure, when it requires the reading.
         try? await context.sweepLog.read(after: round.began)
-        let empty = depth == .full ? [] : try await emptyBooks(among: holdings)
+        let empty = depth == .full ? [] : try await emptyBooks(among: holdings, at: round.final.time)
         let open = zip(holdings, balances).filter { !empty.contains($0) || (try? $1.get())?.amount != .zero }
         let failures = await open.concurrentMap(width: Self.width) { [self] holding, balance -> Failure? in
             do {
@@ -120,7 +120,7 @@ final class HoldingChecks: Sendable {
     }
 
     /// Most holdings have no money, and cost no query of their own.
-    private func emptyBooks(among holdings: [TokenHolding]) async throws -> Set<TokenHolding> {
+    private func emptyBooks(among holdings: [TokenHolding], at time: Int64) async throws -> Set<TokenHolding> {
         try await context.journal.read { records in
             var empty: Set<TokenHolding> = []
             for (token, own) in Dictionary(grouping: holdings, by: \.token) {
@@ -130,7 +130,8 @@ final class HoldingChecks: Sendable {
                     if !status.holdsMoney, status.dueAt == nil { empty.insert(holding) }
                 }
             }
-            return try empty.subtracting(records.otherTransactions(of: holdings).map(\.holding))
+            let due = try records.otherTransactions(of: holdings).filter { $0.isDue(at: time) }
+            return empty.subtracting(due.map(\.holding))
         }
     }
 
@@ -144,8 +145,10 @@ final class HoldingChecks: Sendable {
         }
         let wallet = round.watch.wallet(String(decoding: owner?.data ?? [], as: UTF8.self))
         let logged = try await chain.paying.sweeps(of: holding, wallet: wallet, readAfter: round.began)
-        let others = try await otherTransactions(of: holding, in: round)
-        let unbooked = others.compactMap(\.outflow).filter(stored.lacks(outflow:))
+        let others = try await otherTransactions(of: holding, evenIfNotDue: depth == .full, in: round)
+        let outflows = others.compactMap(\.outflow).filter(terms.mayHideDeposit)
+        var book = try await reopening(stored, for: outflows, in: round)
+        let unbooked = outflows.filter(book.lacks(outflow:))
         let sweeps = logged + unbooked.map(LoggedSweep.init)
         let seen = events + unbooked.filter { outflow in !events.contains { $0.transaction == outflow.transaction } }
         func explain(_ book: HoldingBook, _ depth: Explanation.Depth) async throws -> HoldingBook {
@@ -159,23 +162,42 @@ final class HoldingChecks: Sendable {
                 repeats: Array(repeating: explanation, count: depth == .full ? context.nodes.all.count - 1 : 0))
             return try await advance(walk, of: holding, in: round)
         }
-        var book = stored
         if !unbooked.isEmpty || !book.agrees(with: balance, sweeps: sweeps, terms: terms) {
             book = try await explain(book, depth == .full ? .usual : depth)
         }
-        for (other, outflow) in others where other.hasEnded(as: outflow, in: book, by: round.final.time) {
-            try await context.journal.write(in: round.watch.term) { try $0.noteEnd(of: other, by: balance.block) }
+        let (term, time) = (round.watch.term, round.final.time)
+        for (other, outflow) in others {
+            // A book that has passed it meanwhile goes back at the next comparison.
+            if let outflow, unbooked.contains(outflow), book.status.verified != balance { continue }
+            switch other.finding(of: outflow, in: book, under: terms, by: time) {
+            case .ended: try await context.journal.write(in: term) { try $0.noteEnd(of: other, by: balance.block) }
+            case .missing: try await context.journal.write(in: term) { try $0.noteMissing(other, at: time) }
+            case .pending: break
+            }
         }
         guard depth == .full, book.status.holdsMoney, walks.withLock({ $0[holding] == nil }) else { return }
         _ = try await explain(book, .full)
     }
 
+    /// A signature can be read after the book has passed its transaction, as in a gateway's outage.
+    private func reopening(
+        _ book: HoldingBook, for outflows: [HoldingTransfer], in round: Round
+    ) async throws -> HoldingBook {
+        let (passed, now) = (outflows.filter(book.hasPassed), context.clock.now)
+        guard !passed.isEmpty else { return book }
+        defer { noteChange(of: [book.holding]) }
+        return try await context.journal.write(in: round.watch.term) {
+            try $0.reopen(book.holding, for: passed, at: now)
+        }
+    }
+
     /// With what each has taken in a final block.
     private func otherTransactions(
-        of holding: TokenHolding, in round: Round
+        of holding: TokenHolding, evenIfNotDue asksForAll: Bool, in round: Round
     ) async throws -> [(other: OtherTransaction, outflow: HoldingTransfer?)] {
         var found: [(other: OtherTransaction, outflow: HoldingTransfer?)] = []
-        for other in try await context.journal.read({ try $0.otherTransactions(of: [holding]) }) {
+        let all = try await context.journal.read { try $0.otherTransactions(of: [holding]) }
+        for other in all where asksForAll || other.isDue(at: round.final.time) {
             let reading = await round.source.transfers(of: holding, in: other.id, near: round.final.number)
             switch reading {
             // Its block isn't final yet.

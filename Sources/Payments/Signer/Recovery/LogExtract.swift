@@ -11,6 +11,8 @@ import TextFormats
 struct LogExtract: Equatable, Sendable {
     var signatures: [RecoveredSignature] = []
     var requests: [RecoveredRequest] = []
+    /// Only the ``SweepLog``'s reading has these.
+    var otherSignatures: [OtherSignature] = []
 
     var count: Int { signatures.count + requests.count }
 

@@ -8,6 +8,7 @@ import Contract
 import GatewayAPI
 import Intent
 import Networks
+import PaymentJournal
 import Protocol
 import SignedOperations
 import SignerAPI
@@ -102,8 +103,12 @@ struct LoggedPayments: Sendable {
         let entry = signature.entry
         guard let payer = entry.payer, let hash = entry.transactionID else { return }
         let sweep = addsSweeps ? Self.sweep(in: signature, from: payer) : nil
+        if sweep != nil, entry.note.flatMap(SweepNote.watchedWord(in:)) == nil {
+            addOther(signature, hash, from: payer, as: .sweep)
+        }
         guard let account = sweep?.account ?? accounts.first(where: { $0.matches(payer) }) else {
-            if addsSweeps { addOtherTransaction(signature, hash, from: payer) }
+            let kind: OtherSignature.Kind = entry.walletName == nil ? .ofUnnamedWallet : .ofNamedWallet
+            if addsSweeps { addOther(signature, hash, from: payer, as: kind) }
             return addSignature(ofOtherAddress: entry)
         }
         let nonce = account.network == .ethereum ? entry.nonce : nil
@@ -132,19 +137,21 @@ struct LoggedPayments: Sendable {
             })
     }
 
-    private mutating func addOtherTransaction(_ signature: SignedOperation, _ hash: String, from payer: PayingAccount) {
+    private mutating func addOther(
+        _ signature: SignedOperation, _ hash: String, from payer: PayingAccount, as kind: OtherSignature.Kind
+    ) {
         let movesOnlyCoins = signature.actions.allSatisfy {
             $0.action == .memo || $0.action == .pay && $0.asset == Movement.coin
         }
         guard !movesOnlyCoins, let address = payer.address, let network = Network(named: payer.chain) else { return }
-        extract.signatures.append(
-            RecoveredSignature { logged in
-                logged.chainID = payer.chainID ?? network.name
-                logged.from = address
-                logged.time = signature.entry.time
-                logged.transaction = hash
-                logged.token = Self.plainPayment(in: signature.actions, on: network)?.asset
-            })
+        let other = RecoveredSignature { logged in
+            logged.chainID = payer.chainID ?? network.name
+            logged.from = address
+            logged.time = signature.entry.time
+            logged.transaction = hash
+            logged.token = Self.plainPayment(in: signature.actions, on: network)?.asset
+        }
+        extract.otherSignatures.append(OtherSignature(other, kind: kind))
     }
 
     /// nil unless it moves a token for a sweep, or cancels a sweep. On Solana, a sweep can also open an account.

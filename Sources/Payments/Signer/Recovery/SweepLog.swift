@@ -13,7 +13,7 @@ import Timing
 /// The one reading of the audit log that all deposit addresses share, from one ``Bookmark``.
 ///
 /// A journal that has watched stores each sweep that it lacks, until ``PayingChain/settledRecord(of:from:)`` imports
-/// it, and each `OtherTransaction` of a watched address. Any other journal only learns which seed types someone
+/// it, and what may become an `OtherTransaction`. Any other journal only learns which seed types someone
 /// watches. It doesn't use the ``LogFollower``, because payments would have to wait for its first reading.
 actor SweepLog {
     private struct Reading {
@@ -115,11 +115,15 @@ actor SweepLog {
         guard let log else { return stored }
         let reading = try await log.read(after: stored.position, of: [], caller: nil, addingSweeps: isWatching) {
             [journal] page in
-            guard !page.signatures.isEmpty else { return }
+            guard !page.signatures.isEmpty || !page.otherSignatures.isEmpty else { return }
             try await journal.write(in: term) { records in
-                let sweeps = LogExtract(signatures: page.signatures.filter { $0.id != nil })
-                try records.add(loggedSweeps: records.unknown(in: sweeps).signatures)
-                try records.add(otherTransactions: page.signatures.filter { $0.id == nil })
+                let sweeps = try records.unknown(in: LogExtract(signatures: page.signatures)).signatures
+                try records.add(loggedSweeps: sweeps)
+                let foreign = Set(sweeps.map(\.transaction))
+                let others = page.otherSignatures.filter {
+                    $0.kind != .sweep || foreign.contains($0.signature.transaction)
+                }
+                try records.add(otherTransactions: others)
             }
         }
         if let failure = reading.failure, isWatching || stored.position == nil {

@@ -16,7 +16,7 @@ import Timing
 
 extension PayingChain {
     /// For the watcher. It throws until the audit log has been read in this term. After that, an outage of the gateway
-    /// delays no deposit.
+    /// delays no deposit: a book goes back for an `OtherTransaction` that is read late.
     ///
     /// - Parameter time: one after the final block was learned. All calls with that time share one reading.
     func sweeps(of holding: TokenHolding, wallet: WalletSource, readAfter time: Instant) async throws -> [LoggedSweep] {
@@ -87,7 +87,11 @@ extension ChainService {
             let logged = try records.loggedSweeps(from: holding.address, on: holding.chain)
             var record = HoldingRecord(book: try records.book(of: holding))
             record.unimported = logged.filter { !$0.isImported }.map(\.signature)
-            record.hasOtherTransaction = try !records.otherTransactions(of: [holding]).isEmpty
+            // An engine learns the fate of a sweep's transactions sooner.
+            let ofSweeps = Set(logged.map(\.signature.transaction))
+            record.hasOtherTransaction = try records.otherTransactions(of: [holding]).contains {
+                $0.missingAt == nil && !ofSweeps.contains(holding.chain.text(of: $0.id))
+            }
             guard let account = try records.account(of: holding) else { return record }
             let recent: [Payment<Family>] = try records.latestPayments(of: account.number, limit: Self.mostPayments)
             let open: [Payment<Family>] = try records.openPayments(of: account.number)
