@@ -11,6 +11,7 @@ from deposit_watch import ROUND
 from evm import DOLLAR
 from evm_chain import GWEI, unhex
 from ledgers import TOKEN, Solana, Tron
+from payer import transfer
 from signer_process import running_signer
 
 
@@ -85,6 +86,12 @@ def test_credited_money_is_swept_at_the_threshold_and_an_uncredited_deposit_hold
     pass_rounds(watch, 2)
     assert (dollars(watch), dollars(watch, 1)) == (70, 107)
     assert signed(watch) == ({f"{move}:gas1"}, {move})
+    assert "sweep_due_since" not in status(watch)
+
+    # The journal could be a copy from before the backend's credit.
+    watch.restart()
+    assert held in until_waiting(watch, "held")["explanation"] and "sweep_due_since" in status(watch)
+    watch.hold(held)
     assert "sweep_due_since" not in status(watch)
 
 
@@ -173,7 +180,7 @@ def test_send_from_a_deposit_wallet_points_to_sweep(watch):
     watch.ledger.deposit(business.deposit_address(1), dollars=5, coins=1)
     said = business.run(f"renclave send 5 {watch.ledger.token} --to {business.hot} --id 1 --type deposit --data 1 "
                         f"{business.node} {PAYOUTS} --yes", 1).stderr
-    assert "renclave sweep" in said and "specify it in to_wallet" not in said
+    assert "renclave sweep" in said and "to_wallet" not in said
 
 
 def test_a_sweep_by_hand_says_that_it_waits_for_the_end_of_a_freeze(watch):
@@ -291,6 +298,9 @@ def test_a_payment_from_a_watched_wallet_is_refused_even_if_the_signer_serves_it
     order = {"id": "refund", "from": address, "to": watch.business.hot, "amount": f"30 {watch.ledger.token}"}
     payment = watch.signer.ask("payments", order)[1]
     assert payment["reason"] == "not_permitted" and "only a sweep" in str(payment), payment
+    fields = {"from": address, "nonce": "0x0", "gas": "0x186a0", "gasPrice": hex(GWEI)}
+    refusal = watch.signer.rpc("eth_signTransaction", fields | transfer(watch.business.hot, 30 * DOLLAR))
+    assert "only a sweep" in refusal["error"]["message"]
     pass_rounds(watch, 2)
     assert (dollars(watch, 1), signed(watch)) == (30, (set(), set()))
 

@@ -168,6 +168,20 @@ struct AutomaticSweepTests {
         #expect(due.entries.values.map(\.aboveBudgetCount).sorted() == [0, 1])
     }
 
+    @Test("a hold that keeps a sweep waiting is reported until the backend has asked for it again")
+    func doubtfulHold() throws {
+        let book = record(credited: [], then: [5, 100]).book
+        let held = try #require(book.deposits[0].after(.hold))
+        func holds(withNext request: BookedDeposit.Request, besides confirmed: Set<DepositID>) -> [DepositID] {
+            let deposits = [held, book.deposits[1].after(request)].compactMap(\.self)
+            let changed = HoldingBook(holding: book.holding, status: book.status, deposits: deposits)
+            return due(HoldingRecord(book: changed)).doubtfulHolds(besides: confirmed).map(\.hold)
+        }
+        #expect(holds(withNext: .credit, besides: []) == [held.id])
+        #expect(holds(withNext: .credit, besides: [held.id]) == [])
+        #expect(holds(withNext: .hold, besides: []) == [])
+    }
+
     @Test("deposits that exceed the budget together go in parts, and no later one overtakes")
     func parts() {
         var room = SweepRoom(threshold: Amount(100), most: Amount(500), left: Amount(450))

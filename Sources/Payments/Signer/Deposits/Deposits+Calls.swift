@@ -124,6 +124,7 @@ extension Deposits: DepositService {
         let now = clock.now
         deposit.setState(
             of: try await journal.write(in: watch.term) { try $0.decide(request, on: id, at: now) }.deposit)
+        if request == .hold { await part.sweeps.noteHold(of: stored.deposit.id, in: watch.term) }
         return deposit
     }
 

@@ -45,6 +45,8 @@ actor AutomaticSweeps {
     /// The top-ups that the last round has waited for, and the pause after it.
     private var awaited: (topUps: Set<String>, pause: Duration) = ([], .zero)
     private var logged: Set<[String]> = []
+    /// The holds that the backend has asked this process for, and in which term.
+    private var holds: (term: Term?, ids: Set<DepositID>) = (nil, [])
 
     /// - Parameter rules: returns nil while another process watches the chain.
     init(
@@ -62,11 +64,21 @@ actor AutomaticSweeps {
 
     nonisolated var timer: SignerTimer { TimerName.automaticSweeps.pacedTimer { await self.run() } }
 
+    func noteHold(of id: DepositID, in term: Term) {
+        if holds.term != term { holds = (term, []) }
+        holds.ids.insert(id)
+    }
+
+    private func doubtfulHolds(in queue: Queue) -> [(hold: DepositID, since: Moment)] {
+        queue.due.doubtfulHolds(besides: holds.term == term ? holds.ids : [])
+    }
+
     /// Adds its part to a chain's status, from memory.
     func completing(_ status: ChainStatus) -> ChainStatus {
         var status = status
         let entries = queues.values.flatMap(\.due.entries.values)
-        status.oldestDue = entries.map(\.since).min { $0.milliseconds < $1.milliseconds }?.rfc3339
+        let times = entries.map(\.since) + queues.values.flatMap { doubtfulHolds(in: $0) }.map(\.since)
+        status.oldestDue = times.min { $0.milliseconds < $1.milliseconds }?.rfc3339
         status.aboveBudgetCount = Int64(entries.map(\.aboveBudgetCount).reduce(0, +))
         status.sweepWaits = waits
         return status
@@ -77,7 +89,8 @@ actor AutomaticSweeps {
         queues.values.sorted { $0.symbol < $1.symbol }.flatMap { queue in
             let own = queue.due.entries.values.filter { $0.delay != nil }.sorted { $0.oldest < $1.oldest }
             var seen: Set<String> = []
-            let delays = ([queue.delay] + own.map(\.delay)).compactMap(\.self)
+            let held = doubtfulHolds(in: queue).first.map { SweepDelay.behind(hold: $0.hold) }
+            let delays = ([queue.delay, held] + own.map(\.delay)).compactMap(\.self)
             return delays.filter { seen.insert($0.reason).inserted }.map { delay in
                 SweepWait {
                     $0.symbol = queue.symbol
@@ -267,6 +280,13 @@ extension SweepDelay {
         reason: "above_budget",
         sentence: "A deposit is larger than the rules permit in one sweep, and holds the later money on its address. "
             + "Members can raise the limit with renclave rules budget.")
+
+    fileprivate static func behind(hold: DepositID) -> SweepDelay {
+        SweepDelay(
+            reason: "held",
+            sentence: "Credited money waits behind \(hold), which was held before the signer's start. Have the backend "
+                + "credit it, or hold it again. See docs/operating/deposit-alerts.md.")
+    }
 
     fileprivate init(_ error: any Error) {
         let error = SignerError(error)

@@ -100,6 +100,8 @@ struct DueSweeps {
 
     let round: Duration
     private(set) var entries: [Address: Entry] = [:]
+    /// The holdings that would be due but for a held deposit.
+    private var blocked: [Address: (hold: DepositID, since: Moment)] = [:]
 
     init(round: Duration) { self.round = round }
 
@@ -108,14 +110,30 @@ struct DueSweeps {
     /// - Parameter most: see ``SweepRoom/most``.
     mutating func note(_ record: HoldingRecord, threshold: Amount, most: Amount?, at now: Moment) {
         let (address, credited) = (record.book.holding.address, record.credited)
-        guard credited.reduce(.zero, +) >= threshold else { return entries[address] = nil }
+        let earlier = blocked.removeValue(forKey: address)
+        guard credited.reduce(.zero, +) >= threshold else {
+            entries[address] = nil
+            guard let hold = record.book.hold(blocking: threshold) else { return }
+            return blocked[address] = (hold, earlier?.since ?? now)
+        }
         let oldest = record.book.deposits.first?.time ?? 0
         if entries[address]?.oldest != oldest { entries[address] = Entry(oldest: oldest, since: now) }
         entries[address]?.aboveBudgetCount = most.map { most in credited.count { $0 > most } } ?? 0
     }
 
     /// Removes all other holdings.
-    mutating func keep(_ addresses: Set<Address>) { entries = entries.filter { addresses.contains($0.key) } }
+    mutating func keep(_ addresses: Set<Address>) {
+        entries = entries.filter { addresses.contains($0.key) }
+        blocked = blocked.filter { addresses.contains($0.key) }
+    }
+
+    /// The holds that keep a sweep waiting on the journal's word alone. A journal can go back unnoticed, to a time
+    /// before the backend credited them.
+    ///
+    /// - Parameter confirmed: those that the backend has asked for since the signer's start or takeover.
+    func doubtfulHolds(besides confirmed: Set<DepositID>) -> [(hold: DepositID, since: Moment)] {
+        blocked.values.filter { !confirmed.contains($0.hold) }.sorted { $0.hold.description < $1.hold.description }
+    }
 
     /// Those with gas first, then the oldest.
     func ready(at now: Moment) -> [Address] {
@@ -197,6 +215,16 @@ struct DueSweeps {
 
     private func pause(after setbacks: Int, atMost rounds: Int) -> Duration {
         round * min(1 << min(setbacks - 1, 16), rounds)
+    }
+}
+
+extension HoldingBook {
+    /// The held deposit at which sweeps stop, if the address has at least this much credited money.
+    fileprivate func hold(blocking threshold: Amount) -> DepositID? {
+        let credited = deposits.filter { $0.state == .credited }.map(\.unswept).reduce(Amount.zero, +)
+        let first = deposits.first { $0.state == .held || $0.state == .received }
+        guard credited >= threshold, let first, first.state == .held else { return nil }
+        return first.id
     }
 }
 
