@@ -3,12 +3,11 @@
 
 package import Chains
 package import Intent
-package import NodeCache
 package import SignerAPI
 package import TextFormats
 
 /// The calls of an Ethereum node that payments need. Behind a load balancer, each call can reach another node.
-package protocol EVMNode: ViewedNode {
+package protocol EVMNode: ChainCalls {
     func head() async throws(SignerError) -> Int64
     /// nil if the node says that it doesn't have that block, or doesn't know that tag.
     func header(of block: BlockTag) async throws(SignerError) -> BlockHeader?
@@ -38,22 +37,6 @@ package protocol EVMNode: ViewedNode {
     /// Whether the node has the transaction, in its pool or in a block.
     func has(_ id: TransactionID) async throws(SignerError) -> Bool
     func send(_ signed: SignedBytes) async throws(SignerError)
-    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
-    func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any EVMNode) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any EVMNode) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second)
-}
-
-extension EVMNode {
-    /// One after the other, which keeps a simulation repeatable.
-    package func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any EVMNode) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any EVMNode) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second) {
-        let earlier = try await first(self)
-        return (earlier, try await second(self))
-    }
 }
 
 /// The block about which a node is asked.

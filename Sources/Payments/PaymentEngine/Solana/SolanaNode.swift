@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NodeCache
+import NodeCache
 package import SignerAPI
 package import TextFormats
 
 /// The calls of a Solana node that payments need. Behind a load balancer, each call can reach another node.
-package protocol SolanaCalls: ViewedNode {
+package protocol SolanaCalls: ChainCalls {
     func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash
     /// The newest finalized block's.
     func finalizedPosition() async throws(SignerError) -> (slot: Int64, height: Int64)
@@ -27,22 +27,6 @@ package protocol SolanaCalls: ViewedNode {
     func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
     func firstAvailableSlot() async throws(SignerError) -> Int64
-    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
-    func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second)
-}
-
-extension SolanaCalls {
-    /// One after the other, which keeps a simulation repeatable.
-    package func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any SolanaCalls) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second) {
-        let earlier = try await first(self)
-        return (earlier, try await second(self))
-    }
 }
 
 /// A blockhash, with the slot in which the node has given it.

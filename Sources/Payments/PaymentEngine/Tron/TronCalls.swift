@@ -2,12 +2,11 @@
 // Copyright (c) the renclave authors
 
 package import Intent
-package import NodeCache
 package import SignerAPI
 import TextFormats
 
 /// The calls of a Tron node that payments need. Behind a load balancer, each call can reach another node.
-package protocol TronCalls: ViewedNode {
+package protocol TronCalls: ChainCalls {
     func newestBlock(solid: Bool) async throws(SignerError) -> TronBlock
     /// nil if the node doesn't have it, or it isn't solidified there.
     func solidBlock(_ number: Int64, withTransactions: Bool) async throws(SignerError) -> TronBlock?
@@ -21,22 +20,6 @@ package protocol TronCalls: ViewedNode {
     func receipts(inBlock number: Int64, solid: Bool) async throws(SignerError) -> [TransactionID: TronReceipt]?
     /// Whether it's a lite node that refuses to look up transactions.
     func isHistoryClosed() async throws(SignerError) -> Bool
-    /// Makes independent calls, at the same time if it can. If both fail, it throws the first one's error.
-    func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any TronCalls) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any TronCalls) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second)
-}
-
-extension TronCalls {
-    /// One after the other, which keeps a simulation repeatable.
-    package func both<First: Sendable, Second: Sendable>(
-        _ first: @escaping @Sendable (any TronCalls) async throws(SignerError) -> First,
-        _ second: @escaping @Sendable (any TronCalls) async throws(SignerError) -> Second
-    ) async throws(SignerError) -> (First, Second) {
-        let earlier = try await first(self)
-        return (earlier, try await second(self))
-    }
 }
 
 /// A block, or only its header.
