@@ -165,7 +165,7 @@ extension EVMNode {
             hasAsked = true
             return try await header(of: .finalized)
         }
-        guard found == nil, !hasAsked, !request.hasFinalizedTag else { return found }
+        if found != nil || hasAsked || request.hasFinalizedTag { return found }
         let lastConfirmed = head + 1 - Self.defaultConfirmations
         if request.focus == .blocks, request.blocks.allSatisfy({ $0 > lastConfirmed }) { return nil }
         return try await header(of: .finalized)
