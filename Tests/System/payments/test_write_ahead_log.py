@@ -120,6 +120,32 @@ def test_a_reader_holds_up_no_payment_and_a_crash_in_its_checkpoint_loses_none(p
     assert listed(payer, crashed) == ["first", "second", "third"]
 
 
+@pytest.mark.parametrize("is_reader_gone", [True, False])
+def test_a_log_that_a_reader_kept_from_being_emptied_still_tells_its_file_from_a_copy(payer, folder, is_reader_gone):
+    payer.start().pay("first", 1)
+    checkpointed(payer)
+    shutil.copy(payer.journal, folder / "copy")
+    payer.pay("second", 2)
+    checkpointed(payer)
+    payer.pay("third", 3)
+    payer.time.idle()
+    with contextlib.closing(sqlite3.connect(payer.journal)) as reader:
+        for _ in range(2):
+            reader.rollback()
+            reader.execute("BEGIN")
+            reader.execute("SELECT count(*) FROM payments").fetchall()
+            for _ in range(5):
+                payer.time.run("checkpoint")
+        if is_reader_gone:
+            reader.rollback()
+        payer.pay("fourth", 4)
+        payer.kill()
+        crashed = shutil.copytree(payer.state, folder / "crashed")
+    restored = shutil.copytree(crashed, folder / "restored")
+    shutil.copy(folder / "copy", restored / "payments.sqlite")
+    assert listed(payer, crashed) == ["first", "second", "third", "fourth"] and listed(payer, restored) == ["first"]
+
+
 def test_a_signer_that_stops_leaves_the_log_to_another_in_its_folder(payer):
     payer.start().pay("first", 1)
     first, payer.signer = payer.signer, payer.another_signer("--count", "2")

@@ -33,7 +33,7 @@ final class JournalFile {
         try database.execute(script: "\(WriteAheadLog.createMark); PRAGMA journal_mode = WAL")
         // Only a read opens the log, which keeps another signer's exit from ending it.
         try JournalSchema.requireOwn(database)
-        try database.checkpoint()
+        try Self.checkpoint(database)
         self.database = database
         self.log = log
         self.lock = lock
@@ -65,7 +65,7 @@ final class JournalFile {
         defer { lock.release() }
         var size = try log.size()
         if let bytes = size, bytes >= CheckpointSchedule.mostBytes {
-            try database.checkpoint()
+            try Self.checkpoint(database)
             size = try log.size()
         }
         if size == 0 { try database.run(WriteAheadLog.advanceMark) }
@@ -82,15 +82,21 @@ final class JournalFile {
     func checkpoint() throws(JournalFault) {
         try lock.take()
         defer { lock.release() }
-        try database.checkpoint()
+        try Self.checkpoint(database)
     }
 
     /// Leaves a single file, unless another connection has it open. This one stays usable, but commits more slowly.
     func finish() throws(JournalFault) {
         try lock.take()
         defer { lock.release() }
-        try database.checkpoint()
+        try Self.checkpoint(database)
         _ = try? database.run("PRAGMA journal_mode = DELETE")
+    }
+
+    /// Once the file has all of the log, SQLite begins a new one with the next commit, even if it couldn't empty the
+    /// old one. So that commit must be a mark. If the reader is still there, the old log gets it instead.
+    private static func checkpoint(_ database: SQLiteDatabase) throws(JournalFault) {
+        if try database.checkpoint() { try database.run(WriteAheadLog.advanceMark) }
     }
 }
 

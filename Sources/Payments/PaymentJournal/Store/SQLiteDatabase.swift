@@ -67,11 +67,16 @@ import TextFormats
     }
 
     /// Copies the write-ahead log into the file, and empties it. It waits for no reader, but leaves what that needs.
-    func checkpoint() throws(JournalFault) {
+    ///
+    /// - Returns: whether the file has all of the log, but a reader has kept that from being emptied.
+    func checkpoint() throws(JournalFault) -> Bool {
+        var frames: CInt = 0
+        var copied: CInt = 0
         unsafe sqlite3_busy_timeout(handle, 0)
-        let code = unsafe sqlite3_wal_checkpoint_v2(handle, "main", SQLITE_CHECKPOINT_TRUNCATE, nil, nil)
+        let code = unsafe sqlite3_wal_checkpoint_v2(handle, "main", SQLITE_CHECKPOINT_TRUNCATE, &frames, &copied)
         unsafe sqlite3_busy_timeout(handle, Self.busyMilliseconds)
         if code != SQLITE_BUSY { try check(code) }
+        return frames > 0 && copied == frames
     }
 
     /// For a wait on another process, which takes real time.

@@ -10,15 +10,15 @@ import Glibc
 struct WriteAheadLog {
     static let createMark =
         "CREATE TABLE IF NOT EXISTS wal_mark AS SELECT 'renclave:' || hex(randomblob(32)) AS body"
-    /// The first commit of a log. It changes one page in place.
+    /// The next commit after the file has got all of a log. It changes one page in place.
     static let advanceMark = "UPDATE wal_mark SET body = 'renclave:' || substr(body, -32) || hex(randomblob(16))"
 
     private static let tagBytes = 32
     /// A mark's row, with SQLite's five bytes before the text.
     private static let cellBytes = 78
-    /// The log's header, and that of its first frame.
-    private static let headerBytes = 56
-    private static let largestPage = 65_536
+    private static let headerBytes = 32
+    private static let frameHeaderBytes = 24
+    private static let pageSizes = 512...65_536
 
     let path: String
     private let file: String
@@ -43,7 +43,7 @@ struct WriteAheadLog {
     func isLeftOver(beside database: SQLiteDatabase) throws(JournalFault) -> Bool {
         guard let size = try size(), size > 0 else { return false }
         guard try database.expectsLog() else { return true }
-        let tags = Self.tags(inLogBeginningWith: try start())
+        let tags = try self.tags()
         // A checkpoint that was interrupted can leave the file unreadable without its log.
         let sql = "SELECT substr(body, -32) AS tag FROM wal_mark WHERE body LIKE 'renclave:%'"
         guard !tags.isEmpty, let row = try? SQLiteDatabase(withoutLog: file).run(sql).first else { return false }
@@ -57,23 +57,10 @@ struct WriteAheadLog {
         }
     }
 
-    /// The file's tags before and after this log. None if the first frame isn't a mark, as when another program has
-    /// begun the log.
-    private static func tags(inLogBeginningWith start: [UInt8]) -> [String] {
-        let pageBytes = start.dropFirst(8).prefix(4).reduce(0) { $0 << 8 | Int($1) }
-        let page = Array(start.dropFirst(headerBytes).prefix(pageBytes))
-        guard page.count == pageBytes, pageBytes >= 512 else { return [] }
-        // A table's leaf with one row of this length, so that no payment's text can pass for a mark.
-        let offset = pageBytes - cellBytes
-        let leaf: [UInt8] = [13, 0, 0, 0, 1, UInt8(offset >> 8), UInt8(offset & 255)]
-        let tags = page.suffix(2 * tagBytes)
-        guard page.starts(with: leaf), page[(offset + 5)...].starts(with: "renclave:".utf8) else { return [] }
-        return [tags.prefix(tagBytes), tags.suffix(tagBytes)].map { String(decoding: $0, as: UTF8.self) }
-    }
-
-    /// SQLite locks nothing in this file, so closing it releases none of its locks.
-    private func start() throws(JournalFault) -> [UInt8] {
-        // The path is copied for the call.
+    /// Each tag that the file has had since this log began. None if the first frame isn't a mark, as when another
+    /// program has begun the log.
+    private func tags() throws(JournalFault) -> Set<String> {
+        // The path is copied for the call. SQLite locks nothing in this file, so closing it releases none of its locks.
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             // The last connection removes the log when it closes.
@@ -81,12 +68,36 @@ struct WriteAheadLog {
             throw JournalFault(errno: errno)
         }
         defer { close(descriptor) }
-        let capacity = Self.headerBytes + Self.largestPage
-        var bytes = [UInt8](repeating: 0, count: capacity)
+        guard let header = try Self.next(Self.headerBytes, from: descriptor) else { return [] }
+        let pageBytes = header[8..<12].reduce(0) { $0 << 8 | Int($1) }
+        guard Self.pageSizes.contains(pageBytes) else { return [] }
+        var tags: Set<String> = []
+        while let frame = try Self.next(Self.frameHeaderBytes + pageBytes, from: descriptor) {
+            // A frame with other salts is left from the log that this one has overwritten.
+            guard frame[8..<16] == header[16..<24] else { break }
+            tags.formUnion(Self.tags(inPage: Array(frame.suffix(pageBytes))))
+            if tags.isEmpty { break }
+        }
+        return tags
+    }
+
+    /// None unless it's a mark.
+    private static func tags(inPage page: [UInt8]) -> [String] {
+        // A table's leaf with one row of this length, so that no payment's text can pass for a mark.
+        let offset = page.count - cellBytes
+        let leaf: [UInt8] = [13, 0, 0, 0, 1, UInt8(offset >> 8), UInt8(offset & 255)]
+        let tags = page.suffix(2 * tagBytes)
+        guard page.starts(with: leaf), page[(offset + 5)...].starts(with: "renclave:".utf8) else { return [] }
+        return [tags.prefix(tagBytes), tags.suffix(tagBytes)].map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// nil if the file has fewer bytes left.
+    private static func next(_ length: Int, from descriptor: CInt) throws(JournalFault) -> [UInt8]? {
+        var bytes = [UInt8](repeating: 0, count: length)
         // The call writes at most the array's length.
-        let count = unsafe read(descriptor, &bytes, capacity)
+        let count = unsafe read(descriptor, &bytes, length)
         guard count >= 0 else { throw JournalFault(errno: errno) }
-        return Array(bytes.prefix(count))
+        return count == length ? bytes : nil
     }
 }
 
