@@ -32,7 +32,10 @@ enum TimerName: String {
     /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
     /// while payments change, and otherwise every 2 minutes.
     case auditLog = "audit-log"
-    /// Writes those readings to the copy of the audit log. While they don't serve it, ``CopySchedule`` reads every 10
+    /// Repeats for the audit log the stops that no payment has: cancellations of rows that never arrived, and the
+    /// holds of lists.
+    case stops
+    /// Writes the readings to the copy of the audit log. While they don't serve it, ``CopySchedule`` reads every 10
     /// seconds. It fetches the rules and the quorum's changes after an entry about them.
     case logCopy = "log-copy"
     /// Posts new events. It backs off after a failure, and doesn't pause while more are waiting.
@@ -67,6 +70,7 @@ enum TimerName: String {
         case .depositAddresses: (.seconds(1), true)
         case .shortPayers: (.seconds(4), true)
         case .auditLog: (.milliseconds(250), true)
+        case .stops: (.seconds(15), false)
         case .logCopy: (.seconds(2), false)
         case .webhook: (.milliseconds(200), true)
         case .lowBalances: (.seconds(30), true)

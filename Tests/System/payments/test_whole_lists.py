@@ -78,6 +78,25 @@ def test_a_list_that_a_budget_covers_in_part_is_held_whole_if_its_sender_wants_t
     assert len({each["list"] for each in clerk.waiting().values()}) == 1
 
 
+@pytest.mark.both_stores
+def test_a_new_journal_holds_a_held_list_and_has_a_cancellation_that_an_outage_delayed(clerk, folder):
+    payer = clerk.payer
+    payer.gateway.refusals["/stops"] = 503, "busy"
+    clerk.write([1])
+    clerk.send("--hold --list May")
+    unsent = {"payments": [{"id": "unsent", "to": "Ann", "amount": "0.5 ETH"}]}
+    assert payer.signer.ask("lists/cancel", unsent)[1]["payments"][0]["outcome"] == "awaits_log"
+    payer.gateway.refusals.clear()
+    payer.time.run("stops", after=15)
+    payer.kill()
+    payer.state, payer.database = folder / "new", None
+    assert payer.start().order("unsent")["state"] == "cancelled"
+    assert payer.order("from a program", "0.01 ETH", list="May")["reason"] == "approval_required"
+    clerk.write([1, 2])
+    clerk.send()
+    assert "row 2" in clerk.waiting() and not payer.gateway.signed
+
+
 def test_approvers_see_what_was_paid_and_what_is_still_to_come_apart_from_what_they_sign(clerk):
     clerk.write([40, 50, 60, 70])
     clerk.send("--list May")
@@ -262,7 +281,10 @@ def test_a_mistyped_id_cancels_nothing_and_a_single_payment_is_corrected_only_on
     clerk.run(f"send 2 ETH {send}", 1)
     assert "Nothing was cancelled" in payer.tool("cancel INV-l --yes", 1).stderr
     clerk.trial.write("May.csv", "id,to,amount\nINV-l,Ann,2 ETH\n")
-    assert re.search("Not received +row 2", clerk.send("--cancel", 0))
+    assert 'never seen the ID "INV-l", but it has "INV-1"' in clerk.send("--cancel")
+    assert payer.signer.ask("lists/cancel", {"dry_run": True, "payments": [
+        {"id": "INV-l", "to": "Ann", "amount": "2 ETH"}]})[1]["payments"][0]["outcome"] == "unsigned"
+    assert 'did you mean "Ann"?' in payer.order("INV-2", to="Anne")["hint"]
     clerk.trial.write("May.csv", "id,to,amount\nINV-1,Ann,3 ETH\n")
     assert "use renclave payments cancel" in clerk.send("--cancel")
 
@@ -271,8 +293,14 @@ def test_a_mistyped_id_cancels_nothing_and_a_single_payment_is_corrected_only_on
     assert re.search(r'"INV-1" was 2 ETH .*\s+and becomes 0\.2 ETH', clerk.run(f"send 0.2 ETH {send} --correct", 1))
     entry, = (each for each in clerk.office.inbox.all().values() if each["state"] == "waiting")
     assert "was 2 ETH" in json.loads(entry["text"])["note"] and not payer.gateway.signed, "the budget would cover it"
+    assert entry["request"] in clerk.run("inbox show INV-1")
+    assert "--yes requires the request's full ID" in clerk.run("inbox approve INV-1 --as alice --yes", 2)
     clerk.office.approve(entry["request"])
     payer.until("it is paid", lambda: payer.paid() == [ETHER // 5])
+    clerk.trial.write("May.csv", "id,to,amount\nINV-l,Ann,0.2 ETH\n")
+    with payer.mining():
+        payer.reaches("INV-1", "mined")
+    assert 'but it has "INV-1"' in clerk.send("--cancel")
 
 
 def test_a_row_that_is_corrected_alone_is_still_cancelled_with_its_list(clerk):

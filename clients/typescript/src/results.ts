@@ -78,6 +78,8 @@ export interface CancelledRow {
   from?: string;
   /** Absent if the signer hasn't received it. */
   payment?: Payment;
+  /** For an ID that the signer has never seen: a payment to the same recipient that you may have meant. */
+  other_id?: string;
 }
 
 /** The `type` of the event after which you must send all unfinished payments again, with the same IDs. */

@@ -79,7 +79,7 @@ extension Engine {
     }
 
     /// For IDs that the signer hadn't received. The journal has their wishes already.
-    mutating func cancel(_ stops: [PaymentStop], _ decisions: [LoggedDecision<Family>], from call: CallID) {
+    mutating func logWithoutPayment(_ stops: [PaymentStop], _ decisions: [LoggedDecision<Family>], from call: CallID) {
         take(decisions)
         enqueue(.logStops(then: .success(.recorded)), from: call)
         jobs[jobs.count - 1].stopsWithoutPayment = stops
@@ -104,8 +104,10 @@ extension Engine {
     ///
     /// - Returns: true once the log has them all.
     mutating func logStops() throws(SignerError) -> Bool {
-        let stops = nextStops
-        guard !stops.isEmpty else { return true }
+        // Sending these again would only fill the log. They go once more when it can be read.
+        let postponed = standing.blindSpot == nil ? [] : unconfirmedStops
+        let stops = nextStops(besides: postponed)
+        guard !stops.isEmpty || !postponed.isEmpty else { return true }
         guard !settings.isDepositAddress else {
             settle(stops)
             return false
@@ -113,23 +115,30 @@ extension Engine {
         try requireCompleteJournal()
         // A gateway's fence doesn't know what its peers have signed.
         let claimsUnsigned = stops.contains { [.cancel, .cancelTerms, .correct].contains($0.kind) }
-        if claimsUnsigned, job.readingCount == 0, beginReading() { return false }
+        if claimsUnsigned || stops.isEmpty, job.readingCount == 0, beginReading() { return false }
+        guard !stops.isEmpty else {
+            let error = SignerError.unconfirmedCancellation(standing.blindSpot ?? "")
+            guard job.stopsWithoutPayment.isEmpty else { throw error }
+            noteUnloggedStops(after: error)
+            return true
+        }
         guard try hasComparedNonces() else { return false }
         job.awaitLogging(of: stops)
         perform(.logStops(stops, positions: standing.positions))
         return false
     }
 
-    private var nextStops: [PaymentStop] {
+    private func nextStops(besides postponed: Set<PaymentStop>) -> [PaymentStop] {
         var stops: [PaymentStop] = []
         for key in book.unlogged.sorted() where stops.count < StopCall.mostStops {
             guard let payment = book[key], let id = payment.id else { continue }
             for stop in payment.review.stops where stop.status != .logged {
-                stops.append(PaymentStop(stop.kind, of: id, terms: stop.terms))
+                let next = PaymentStop(stop.kind, of: id, terms: stop.terms)
+                if !postponed.contains(next) { stops.append(next) }
             }
         }
         // A new correction must follow an earlier one.
-        stops += job.stopsWithoutPayment.prefix(StopCall.mostStops)
+        stops += job.stopsWithoutPayment.filter { !postponed.contains($0) }.prefix(StopCall.mostStops)
         var seen: Set<PaymentStop> = []
         return stops.filter { seen.insert($0).inserted }.pages(ofBytes: StopCall.safeBytes).first ?? []
     }
@@ -164,7 +173,9 @@ extension Engine {
         switch result {
         case .success:
             stopWatch.end(hasFailed: false, at: now)
-            settle(stops)
+            let unconfirmed: Set<PaymentStop> = standing.blindSpot == nil ? [] : Set(stops.filter { needsLog($0) })
+            unconfirmedStops = unconfirmedStops.subtracting(stops).union(unconfirmed)
+            settle(stops.filter { !unconfirmed.contains($0) })
         case .failure(let error) where error.reason == Reason.logUnread.rawValue:
             try readLog(before: nil, offering: error.refusal?.position)
         case .failure(let error):
@@ -172,6 +183,13 @@ extension Engine {
             if error.reason == Reason.notPermitted.rawValue { settle(stops.filter { $0.kind == .reject }) }
             throw error
         }
+    }
+
+    /// Whether `cancelled` would rest on the word that no other journal has had the ID signed. A payment that is
+    /// cancelled by a transaction with its nonce has the chain's word instead, and must not wait to be outbid.
+    private func needsLog(_ stop: PaymentStop) -> Bool {
+        guard stop.kind == .cancel || stop.kind == .cancelTerms else { return false }
+        return book.payment(withID: stop.paymentID)?.slotToCancel == nil
     }
 
     private mutating func settle(_ stops: [PaymentStop]) {
@@ -259,6 +277,15 @@ extension Engine {
         var payment = newPayment(for: order).accepting(order.terms)
         payment.caller = settings.caller
         book.save(payment)
+    }
+}
+
+extension SignerError {
+    fileprivate static func unconfirmedCancellation(_ cause: String) -> SignerError {
+        SignerError(
+            .gatewayUnavailable,
+            "Until the signer can read the audit log, it can't rule out that another journal has paid this ID. \(cause)"
+        )
     }
 }
 

@@ -80,6 +80,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var withdrawals = InboxWatch()
     /// When the engine next logs stops by itself.
     var stopWatch = InboxWatch()
+    /// The cancellations that a gateway has recorded while the audit log couldn't be read.
+    var unconfirmedStops: Set<PaymentStop> = []
     /// When it next tries the cancellations that weren't signed.
     var nextCancellations = Moment(milliseconds: 0)
     /// Those that the audit log has shown for waiting payments, until their next dry run.
@@ -220,7 +222,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
             storeCancellation(of: payment.key)
             enqueue(.cancel(payment.key), from: call)
         case .stop(let payments, let wish): stop(payments, as: wish, from: call)
-        case .cancelUnreceived(let stops, let decisions): cancel(stops, decisions, from: call)
+        case .logWithoutPayment(let stops, let decisions): logWithoutPayment(stops, decisions, from: call)
         case .takeDecisions(let decisions):
             take(decisions)
             reply(.success(.recorded), to: call)

@@ -53,7 +53,7 @@ package enum EngineRequest<Family: ChainFamily>: Sendable {
     /// Replies after one try to log the stops. The payments then say how they stand.
     case stop([Payment<Family>], StopWish)
     /// Fails unless the audit log gets these stops of IDs without a payment.
-    case cancelUnreceived([PaymentStop], [LoggedDecision<Family>])
+    case logWithoutPayment([PaymentStop], [LoggedDecision<Family>])
     case takeDecisions([LoggedDecision<Family>])
     /// Fails with the error that a new id would get.
     case check

@@ -112,6 +112,8 @@ package struct LogStanding: Sendable {
     private(set) var obstacle: SignerError? = .logNotRead
     /// Whether the last reading has missed nothing.
     private(set) var hasWholeLog = false
+    /// Why the last reading may have missed signatures that a later one will find.
+    private(set) var blindSpot: String?
     /// The newest is last.
     package private(set) var positions: [String] = []
     private(set) var isReading = false
@@ -158,6 +160,7 @@ package struct LogStanding: Sendable {
         let wasRestored = isRestored || report.hasGoneBack
         obstacle = report.obstacle(isRestored: isRestored)
         hasWholeLog = report.failure == nil && report.missing.isEmpty
+        blindSpot = report.failure ?? report.outages.first { $0.hidesEntries }?.sentence
         isRestored = wasRestored && obstacle != nil
         return wasRestored && obstacle == nil
     }
@@ -168,6 +171,16 @@ package struct LogStanding: Sendable {
         let gateway = position.prefix { $0 != "-" } + "-"
         positions.removeAll { $0.hasPrefix(gateway) }
         positions = positions.suffix(Self.mostPositions - 1) + [position]
+    }
+}
+
+extension LogOutage {
+    /// False where no log is kept, so that there is nothing to wait for.
+    fileprivate var hidesEntries: Bool {
+        switch self {
+        case .noLog, .instanceWithoutLog: false
+        case .silentPeer, .headRefused, .logsRefused, .logsEndEarly, .filesEndEarly, .filesOfFleet: true
+        }
     }
 }
 

@@ -3,14 +3,15 @@
 
 package import Contract
 import Primitives
-import SignerAPI
+package import SignerAPI
 package import TextFormats
 
 // Why what a person stops stays stopped, whatever happens to the journal. `Models/holds.pml` is a model of this.
 //
 // 1. The journal stores a stop first, as a wish. From then on, only a cancelling transaction is signed or broadcast
 //    for a cancelled payment, and any other stopped payment requires approvals or a new request.
-// 2. The payment is `cancelled` or `rejected` only once the audit log has the stop.
+// 2. The payment is `cancelled` or `rejected` only once the audit log has the stop. For `cancelled`, the
+//    signer must also have been able to read the log.
 // 3. A gateway admits a stop like a signature (`LogStanding.swift`). So this journal has every earlier signature of the
 //    address by then, and no other journal gets a later one before it has imported the stop.
 
@@ -54,6 +55,31 @@ package struct StoredStop: Equatable, Sendable {
     }
 
     func isSame(as other: StoredStop) -> Bool { kind == other.kind && terms == other.terms }
+}
+
+/// How the audit log, whose stops have only payment IDs, keeps that a list's later rows need approvals: as a hold of IDs
+/// that no payment has. The log keeps them, so their formulas never change.
+package enum ListMark {
+    /// Each begins with this.
+    package static let prefix = "held-list:"
+    /// So many rows get one each. An edited file has another name, and a new journal recognizes it by any of them.
+    private static let markedRows = 8
+
+    /// For the list with this name.
+    package static func id(ofList name: String, caller: String) -> String { id(of: "list \(caller)\0\(name)") }
+
+    /// For any list with this row.
+    package static func id(ofRow row: PaymentID) -> String { id(of: "row \(row.text)") }
+
+    /// - Parameter rows: IDs of the list, of which the first few count.
+    package static func stops(holding name: String, caller: String, rows: [String]) -> [PaymentStop] {
+        let ids = [id(ofList: name, caller: caller)] + rows.prefix(markedRows).map { id(ofRow: PaymentID($0)) }
+        return Set(ids).sorted().map { PaymentStop(.hold, of: $0, terms: StoredStop.digest(of: Array($0.utf8))) }
+    }
+
+    private static func id(of subject: String) -> String {
+        prefix + Hex.encode(StoredStop.digest(of: Array(subject.utf8)))
+    }
 }
 
 extension Review {

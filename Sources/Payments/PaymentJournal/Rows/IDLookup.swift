@@ -17,8 +17,11 @@ package struct IDLookup: Sendable {
     }
 
     fileprivate var queries: [Statement] {
-        Records.queries(ofID: id) + [Records.query(ofSigned: id), Records.query(ofReviews: id)]
-            + (list.map { [Records.query(ofStoppedList: $0, caller: caller)] } ?? [])
+        let own = Records.queries(ofID: id) + [Records.query(ofSigned: id), Records.query(ofReviews: id)]
+        guard let list else { return own }
+        return own + [
+            Records.query(ofStoppedList: list, caller: caller), Records.query(ofMarkedList: list, caller: caller),
+        ]
     }
 }
 

@@ -88,9 +88,12 @@ extension Records {
         return try ListRejection(name: row["rejected_by"], reason: row["rejection_reason"], at: time)
     }
 
-    /// Whether its sender has ever held one of its rows for approval.
+    /// Whether its sender has ever held one of its rows for approval. If only the audit log knows of a hold or a
+    /// rejection, either counts.
     package func isHeld(list name: String, caller: String) throws -> Bool {
-        guard let row = try database.run(Self.query(ofStoppedList: name, caller: caller)).first else { return false }
+        guard let row = try database.run(Self.query(ofStoppedList: name, caller: caller)).first else {
+            return try !database.run(Self.query(ofMarkedList: name, caller: caller)).isEmpty
+        }
         return try row["is_held"] as Bool? == true
     }
 
@@ -122,6 +125,12 @@ extension Records {
             + announcedRows(ofList: name, caller: caller).filter { !arrived.contains(PaymentID($0.id).text) }.map {
                 ListRow(state: nil, reason: nil, isInInbox: false, amount: $0.amount, chain: $0.chain)
             }
+    }
+
+    /// The lists whose last announcement has rows.
+    package func announcedLists(of caller: String) throws -> [String] {
+        try database.run("SELECT name FROM lists WHERE caller = ? AND announced IS NOT NULL ORDER BY name", [caller])
+            .map { try $0["name"] }
     }
 
     /// Those of the last announcement, whether or not they have arrived since.

@@ -58,6 +58,12 @@ extension Records {
         try entries("INDEXED BY open_payments WHERE account = ? AND is_open", account).map(\.payment)
     }
 
+    /// Those of all accounts that may yet be paid, and that no one has cancelled.
+    package func pendingPayments() throws -> [Payment<UnreadChain>] {
+        let open: [JournalEntry<UnreadChain>] = try entries("INDEXED BY open_payments WHERE is_open")
+        return open.map(\.payment).filter { StateName.open.contains($0.state.name) && !$0.isStopped }
+    }
+
     /// Finds it under any spelling of the ID.
     package func entry<Chain: StoredChain>(withID id: PaymentID) throws -> JournalEntry<Chain>? {
         for query in Self.queries(ofID: id) {

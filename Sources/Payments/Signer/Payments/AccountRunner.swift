@@ -253,6 +253,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
             return discardEngine(&state, after: error is IDTaken ? .idTaken : SignerError(error))
         }
         for each in pending {
+            if !each.step.rejectedLists.isEmpty { context.readings.update { $0.mayHaveWishes = true } }
             for change in each.step.payments {
                 context.monitor.log(change, on: each.row.chain)
                 // A second check of the list can have found it unused just before this commit.
@@ -340,6 +341,11 @@ private struct PendingStep<Family: ChainFamily & StoredChain>: Sendable where Fa
         }
         let numbers = try writer.write(step, in: records)
         try records.addEvents(for: step.payments, numbers: numbers, of: row, at: time)
+        for list in step.rejectedLists {
+            let rows = step.payments.filter { $0.payment.summary.list == list.name }.compactMap { $0.payment.id }
+            let marks = ListMark.stops(holding: list.name, caller: list.caller, rows: rows)
+            try records.add(wishes: marks, of: AccountName(row).payer)
+        }
         if endsRecovery { try records.addEventsAfterRecovery(of: row.number, at: time) }
     }
 }

@@ -22,29 +22,20 @@ extension ChainPayments {
         }
     }
 
-    func cancel(unreceived rows: [(id: PaymentID, effect: [UInt8])], of payer: Payer) async throws {
-        let chain = try await context.nodes.name()
-        let (caller, subject) = (context.caller, AccountName(chain: chain, address: payer.address).payer)
-        let (ids, journal) = (rows.map { $0.id }, context.journal)
-        func store(as status: StoredStop.Status) async throws {
-            try await journal.write { records in
-                for row in rows {
-                    var review = Review()
-                    review.add(stop: StoredStop(.cancelTerms, of: row.effect, status: status))
-                    try records.addRecovered(review, of: row.id, under: subject)
-                }
+    func log(wishes stops: [PaymentStop], of payer: Payer) async throws {
+        let (caller, ids) = (context.caller, stops.map { PaymentID($0.paymentID) })
+        do {
+            let chain = try await context.nodes.name()
+            let subject = AccountName(chain: chain, address: payer.address).payer
+            _ = try await ask(payer, on: chain) { records, account, _ in
+                .logWithoutPayment(
+                    stops, try records.decisions(on: ids, of: account.number, caller: caller, payer: subject))
             }
+            try await context.journal.write { try $0.settle(wishes: stops, of: subject) }
+        } catch {
+            context.readings.update { $0.mayHaveWishes = true }
+            throw error
         }
-        // First, so that it also counts for another process that sends from this journal.
-        journal.unusedIDs.remove(ids)
-        try await store(as: .wished)
-        let stops = rows.map { row in
-            PaymentStop(.cancelTerms, of: row.id.text, terms: StoredStop(.cancelTerms, of: row.effect).terms)
-        }
-        _ = try await ask(payer, on: chain) { records, account, _ in
-            .cancelUnreceived(stops, try records.decisions(on: ids, of: account.number, caller: caller, payer: subject))
-        }
-        try await store(as: .logged)
     }
 
     func takeDecisions(on ids: [PaymentID], for payer: Payer, in term: Term) async throws {
@@ -104,6 +95,39 @@ extension Payments {
         if let failure { throw failure }
         return try await journal.read { records in
             try reports.map { old in try old.payment.id.map { try records.report(on: $0, caller: caller) } ?? old }
+        }
+    }
+
+    /// From now on, the later rows of the payment's list need approvals, also in any other journal.
+    func holdList(of report: PaymentReport) async throws {
+        guard let list = report.payment.summary.list, let id = report.payment.id else { return }
+        let (caller, subject) = (self.caller, AccountName(report.account).payer)
+        guard try await !journal.read({ try $0.isHeld(list: list, caller: caller) }) else { return }
+        let marks: [PaymentStop] = try await journal.write { records in
+            try records.hold(list: list, caller: caller)
+            let announced = try records.announcedRows(ofList: list, caller: caller).map(\.id)
+            let stops = ListMark.stops(holding: list, caller: caller, rows: [id] + announced)
+            try records.add(wishes: stops, of: subject)
+            return stops
+        }
+        journal.unusedIDs.removeAll()
+        // The payment is accepted either way, and a timer repeats what fails here.
+        try? await withPayer(of: report) { try await $0.log(wishes: marks, of: $1) }
+    }
+
+    /// Sends the stops without a payment that the audit log doesn't have yet. The engines repeat all others.
+    func logWishes() async {
+        guard role == .sender, readings.status.mayHaveWishes else { return }
+        let known = knownAccounts
+        readings.update { $0.mayHaveWishes = known.count < accounts.count }
+        for account in known {
+            do {
+                let subject = account.name.payer
+                let stops = try await journal.read { try $0.wishes(of: subject) }
+                if !stops.isEmpty { try await account.chain.log(wishes: stops, of: account.payer) }
+            } catch {
+                readings.update { $0.mayHaveWishes = true }
+            }
         }
     }
 

@@ -36,8 +36,8 @@ protocol PayingChain: Sendable {
     func cancel(_ name: String, of payer: Payer, on chain: ChainName) async throws
     /// Returns after one try to log the stops.
     func stop(_ names: [String], as wish: StopWish, of payer: Payer, on chain: ChainName) async throws
-    /// Closes only these terms. It throws unless the audit log has them, but the journal may have them even then.
-    func cancel(unreceived rows: [(id: PaymentID, effect: [UInt8])], of payer: Payer) async throws
+    /// For stops that the journal has without a payment. It throws unless the audit log has them afterwards.
+    func log(wishes stops: [PaymentStop], of payer: Payer) async throws
     /// Applies to the payer's payments what the journal has imported about these IDs.
     func takeDecisions(on ids: [PaymentID], for payer: Payer, in term: Term) async throws
     /// Lets a command's signer continue these payments.

@@ -93,6 +93,7 @@ struct Payments: Sendable {
         var timers = [
             TimerName.engines.timer { for chain in chains { chain.tick() } },
             TimerName.journal.timer { await journal.recheck() },
+            TimerName.stops.timer { await logWishes() },
         ]
         if !journal.isDurable { timers.append(TimerName.oldPayments.timer { await forgetOldPayments() }) }
         for chain in chains {

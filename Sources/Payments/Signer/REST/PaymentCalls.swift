@@ -21,18 +21,14 @@ struct PaymentCalls: PaymentService {
     /// A list counts as held only once a held payment is accepted, so a hold that no rule can serve holds nothing.
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
         payments.monitor.activity.record()
-        let payment = try await terms.submit(order).reported
-        if order.terms.requiresApprovals, payment.requiresApprovals, payment.isOpen, let list = payment.list {
-            try await hold(list)
+        // Only the audit log may know that the list is held.
+        if order.terms.list != nil { _ = await payments.readings.firstReport(in: payments.journal.term) }
+        let report = try await terms.submit(order)
+        let payment = report.reported
+        if order.terms.requiresApprovals, payment.requiresApprovals, payment.isOpen {
+            try await payments.holdList(of: report)
         }
         return payment
-    }
-
-    private func hold(_ list: String) async throws {
-        let (journal, caller) = (payments.journal, payments.caller)
-        guard try await !journal.read({ try $0.isHeld(list: list, caller: caller) }) else { return }
-        try await journal.write { try $0.hold(list: list, caller: caller) }
-        journal.unusedIDs.removeAll()
     }
 
     func list(_ selection: PaymentSelection) async throws -> ListedPayments {

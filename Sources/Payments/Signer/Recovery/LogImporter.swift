@@ -43,6 +43,7 @@ struct LogImporter: Sendable {
             case .addRequests(let page):
                 let requests = try page.map(ImportedRequest.init)
                 try await payments.journal.write(in: term) { try $0.add(requests) }
+                if page.contains(where: { $0.id.hasPrefix(ListMark.prefix) }) { payments.journal.unusedIDs.removeAll() }
             case .applyDecisions(let ids, let name):
                 try await withAccount(name, among: accounts, &outcome) {
                     try await $0.chain.takeDecisions(on: ids, for: $0.payer, in: term)

@@ -35,6 +35,8 @@ final class LogReadings: Sendable {
         var conflicts: Set<String> = []
         /// When it last imported a payment of another journal that is alive.
         var lastForeignPayment: Moment?
+        /// Whether the journal may have stops without a payment that the log lacks.
+        var mayHaveWishes = true
 
         mutating func beginTerm() { self = Status(lastForeignPayment: lastForeignPayment) }
 

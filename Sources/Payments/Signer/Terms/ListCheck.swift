@@ -78,6 +78,7 @@ struct ListCheck: Sendable {
         var list = CheckedList()
         list.rulesVersion = Int64(clamping: rules.version)
         list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
+        try await noteHeldLists(in: &list.payments, written)
         let names = Set(rules.names.addresses.map { $0.name.lowercased() })
         for place in rows.indices where list.payments[place].error?.fields.field == "to" {
             let text = try? written[place].get().to.string()
@@ -208,6 +209,18 @@ struct ListCheck: Sendable {
                 }
             }
             return rows
+        }
+    }
+
+    /// Where the journal doesn't know a row's list, the audit log may show that it was in a held one.
+    private func noteHeldLists(
+        in rows: inout [CheckedRow], _ written: [Result<WrittenPayment, SignerError>]
+    ) async throws {
+        let marks = try await payments.journal.read { try $0.listMarks() }
+        guard !marks.isEmpty else { return }
+        for place in rows.indices where rows[place].error == nil && rows[place].payment?.list == nil {
+            guard case .success(let row) = written[place], marks.contains(ListMark.id(ofRow: row.id)) else { continue }
+            rows[place].isListHeld = true
         }
     }
 

@@ -26,6 +26,8 @@ struct ListStops: Sendable {
         var transfer: Transfer?
         /// Set if the journal has the cancellation of an ID that it hasn't received.
         var closure: CancelledRow.Outcome?
+        /// See ``MeantPayments``.
+        var meantID: String?
 
         mutating func refuse(_ error: any Error) { written = .failure(SignerError(error)) }
     }
@@ -210,7 +212,10 @@ struct ListStops: Sendable {
         let caller = payments.caller
         let listed = Set(rows.compactMap { try? $0.written.get().id.text })
         return try await payments.journal.read { records in
-            try rows.map { row in
+            let hasUnreceived = rows.contains { $0.report == nil && $0.transfer != nil }
+            let meant =
+                hasUnreceived ? try MeantPayments(beside: listed, andList: list, caller: caller, in: records) : nil
+            return try rows.map { row in
                 guard case .success(let written) = row.written, let transfer = row.transfer,
                     !isPlainMatch(row, ofList: list)
                 else { return row }
@@ -233,6 +238,10 @@ struct ListStops: Sendable {
                     if let review = known.recovered, review.cancels(transfer.effect) {
                         row.closure = review.awaitsLog ? .awaitsLog : .cancelled
                     }
+                    if known.recovered == nil {
+                        let recipient = transfer.named.recipient.description
+                        row.meantID = try meant?.id(insteadOf: written.id, to: recipient, effect: transfer.effect)
+                    }
                 } catch let error as SignerError {
                     row.refuse(error)
                 }
@@ -251,10 +260,16 @@ struct ListStops: Sendable {
         }
         var failures: [AccountName: SignerError] = [:]
         for (account, group) in Dictionary(grouping: unreceived, by: { $0.transfer.account }) {
-            let first = group[0].transfer
+            let (first, subject) = (group[0].transfer, account.payer)
+            let stops = group.map { row in
+                PaymentStop(
+                    .cancelTerms, of: row.id.text, terms: StoredStop(.cancelTerms, of: row.transfer.effect).terms)
+            }
             do {
-                try await payments.chains[first.place].cancel(
-                    unreceived: group.map { (id: $0.id, effect: $0.transfer.effect) }, of: first.payer)
+                // First, so that it also counts for another process that sends from this journal.
+                payments.journal.unusedIDs.remove(group.map { $0.id })
+                try await payments.journal.write { try $0.add(wishes: stops, of: subject) }
+                try await payments.chains[first.place].log(wishes: stops, of: first.payer)
             } catch {
                 failures[account] = SignerError(error)
             }
@@ -285,6 +300,7 @@ struct ListStops: Sendable {
             result = CancelledRow(report.reported)
         } else if let transfer = row.transfer {
             result.outcome = row.closure ?? .unsigned
+            result.meantID = row.meantID
             result.amount = transfer.named.summary.amount
             result.chain = transfer.named.chain.word
             result.from = transfer.payer.address.description

@@ -106,7 +106,8 @@ package struct CheckedRow: APIObject {
         Member(
             \.corrects, "corrects", TrueOrAbsent(),
             "With `correct`: true if the row would replace the terms that `payment` shows."),
-        Member(\.isListHeld, "list_held", TrueOrAbsent(), "True if it's held because its list was held earlier."),
+        Member(
+            \.isListHeld, "list_held", TrueOrAbsent(), "True if its list was held earlier, or it was in such a list."),
         Member(
             \.loggedStop, "stopped", Forms.word([cancelled, held]).optional,
             "Set if the journal doesn't have the payment, but it was stopped before, as the audit log shows."),

@@ -58,6 +58,7 @@ package struct CancelledRow: APIObject {
     package var chain: String?
     package var from: String?
     package var payment: ReportedPayment?
+    package var meantID: String?
 
     package static let members: [Member<Self>] = [
         Member(\.id, "id", Text().optional, "The payment ID. Absent if the row can't be read."),
@@ -69,6 +70,9 @@ package struct CancelledRow: APIObject {
         Member(\.chain, "chain", Text().optional, "The chain's name, or its ID if it has no name."),
         Member(\.from, "from", Text().optional, "The sender's address."),
         Member(\.payment, "payment", Nested<ReportedPayment>().optional, "The payment, if the signer has received it."),
+        Member(
+            \.meantID, "other_id", Text().optional,
+            "For an ID that the signer has never seen: a payment to the same recipient that you may have meant."),
     ]
 
     package init() {}

@@ -34,6 +34,8 @@ class ScriptedSigner<World: SimulatedWorld> {
     private(set) var questions: [RecipientQuestion] = []
     /// How often it has asked for a quote, by the payment's ID.
     private(set) var quoteCounts: [String: Int] = [:]
+    /// The result of each reading of the audit log.
+    var logReport = LogReport()
     /// While it's set, first broadcasts stay on their way to the node.
     var holdsBroadcasts = false
     private(set) var heldBroadcasts: [Broadcast<Family>] = []
@@ -146,7 +148,7 @@ class ScriptedSigner<World: SimulatedWorld> {
         case .broadcast(let first): return .broadcastEnded(first.signed.id, await broadcast(first))
         case .rebroadcast(let again): return .rebroadcastEnded(await broadcast(again))
         case .survey(let request): return .surveyed(await survey(request))
-        case .readLog: return .logRead(LogReport())
+        case .readLog: return .logRead(logReport)
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.failure?.reason == "frozen")
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))

@@ -37,6 +37,50 @@ struct StopTests {
         #expect(try await signer.wait(until: "invoice", is: .cancelled).isFinal && signer.gateway.requests.isEmpty)
     }
 
+    @Test("while the log can't be read, a cancellation is recorded once, but isn't reported, and holds up nothing")
+    func logIsUnreadable() async throws {
+        let signer = try await EVMSigner()
+        signer.gateway.failure = frozen
+        try await signer.order("invoice", of: 1)
+        signer.gateway.failure = nil
+        signer.logReport.failure = "The log is unreadable."
+        #expect(try await signer.cancel("invoice").explains("another journal has paid this ID"))
+        #expect(try await signer.order("other", of: 2).state == .sent)
+        try await signer.wait(seconds: 120)
+        #expect(try signer.payment("invoice").state == .waiting && signer.gateway.stops.count == 1)
+        signer.logReport.failure = nil
+        try await signer.wait(until: "invoice", is: .cancelled)
+        #expect(try await signer.settle() == [2])
+    }
+
+    @Test("a signed payment is outbid at once, even while the log can't be read")
+    func outbidWhileLogIsUnreadable() async throws {
+        let signer = try await EVMSigner()
+        try await signer.order("invoice", of: 1)
+        signer.logReport.failure = "The log is unreadable."
+        try await signer.cancel("invoice")
+        #expect(try await signer.settle() == [0] && signer.payment("invoice").state == .cancelled)
+    }
+
+    @Test("a payment whose broadcast is under way isn't reported as cancelled until the chain says so")
+    func duringBroadcast() async throws {
+        let signer = try await EVMSigner()
+        signer.holdsBroadcasts = true
+        _ = try? await signer.order("invoice", of: 1)
+        signer.gateway.failure = frozen
+        _ = try? await signer.cancel("invoice")
+        #expect(try signer.heldBroadcasts.count == 1 && signer.payment("invoice").isCancelling)
+        try await signer.releaseBroadcasts()
+        #expect(try await signer.settle() == [1] && signer.states["invoice"]?.contains(.cancelled) == false)
+    }
+
+    @Test("the marks of a held list never change, because the audit log keeps them")
+    func listMarks() {
+        #expect(ListMark.id(ofList: "May", caller: "payouts") == "held-list:6015c9325f6ea6c673f60214b22b7427")
+        #expect(ListMark.id(ofRow: PaymentID(" INV-1")) == "held-list:f7112aee9df4b6ae4fcee6b9fd1cee3b")
+        #expect(ListMark.stops(holding: "May", caller: "payouts", rows: (1...100).map { "\($0)" }).count == 9)
+    }
+
     private func cancelUnacceptedPayment(at signer: EVMSigner, refusing refusal: SignerError) async throws {
         signer.rpc.refuseTransactions(with: .nodeIsDown)
         try await signer.order("invoice", of: 1)

@@ -100,6 +100,8 @@ class CancelledRow(Result):
     sender: str | None = None
     payment: Payment | None = None
     """None if the signer hasn't received it."""
+    other_id: str | None = None
+    """For an ID that the signer has never seen: a payment to the same recipient that you may have meant."""
 
     @classmethod
     def read(cls, body: Mapping[str, Any]) -> Self:

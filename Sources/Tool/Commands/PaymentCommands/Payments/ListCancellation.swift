@@ -112,6 +112,25 @@ struct ListCancellation {
         }
         if !isNamed, let current = FileLists(holding: payments).current { listName = current }
         try await ask(client, isDryRun: true)
+        if refuseMistypedIDs() { try await ask(client, isDryRun: true) }
+    }
+
+    /// Leaves out each row with an unknown ID that may stand for another payment.
+    ///
+    /// - Returns: whether there are any.
+    private mutating func refuseMistypedIDs() -> Bool {
+        var refused: Set<Int> = []
+        for row in rows {
+            guard let number = row.number, let meant = row.result.meantID else { continue }
+            refused.insert(number)
+            let sentence =
+                "The signer has never seen the ID \(row.id.quoted), but it has \(meant.quoted) to the same recipient. "
+                + "If you mean that payment, correct the ID or the choice of the ID column. Otherwise, delete the row, "
+                + "which is paid only if someone sends it."
+            ownFaults.append(PaymentList.Fault(row: number, sentence))
+        }
+        requested.removeAll { refused.contains($0.number) }
+        return !refused.isEmpty
     }
 
     private mutating func ask(_ client: SignerClient, isDryRun: Bool) async throws {
@@ -195,7 +214,6 @@ struct ListCancellation {
         if case let unreceived = rows.filter({ $0.payment == nil }).compactMap(\.number), !unreceived.isEmpty {
             page.add("Not received", "\(RowSummary.ranges(unreceived)): The signer has no payment with such an ID.")
             page.add("", "Only the same ID with the same recipient and amount is stopped.")
-            page.add("", "If an ID is mistyped, check the payment that you meant, because it may still be open.")
         }
         let problems = faults.sorted { $0.row < $1.row }.map {
             RowSummary.Line(row: $0.row, text: "Row \($0.row) is NOT cancelled: \($0.sentence)", kind: $0.sentence)

@@ -28,6 +28,7 @@ struct PayoutPlanner {
         var terms = given
         if !isNamed, let name = first.lists.current { terms.name = name }
         if first.lists.wereHeld(given: isNamed ? given.name : nil) { terms.requiresApprovals = true }
+        if !isNamed, first.items.contains(where: \.entry.isListHeld) { terms.requiresApprovals = true }
         if !terms.requiresApprovals, first.mayHaveLostRejection(as: terms.name) {
             var held = terms
             held.requiresApprovals = true
