@@ -81,7 +81,7 @@ def test_the_parser_accepts_every_example(commands, subtests):
             assert has_room(commands, words) and len(line) < 80
 
 
-@pytest.mark.parametrize("wrong", ["send 5", "inbox reject 4b", "inbox show xyz", "status --jsn", "payments --only x"])
+@pytest.mark.parametrize("wrong", ["send 5", "inbox reject 4b", "inbox show", "status --jsn", "payments --only x"])
 def test_a_wrong_example_would_be_noticed(wrong):
     assert LAST not in run(*wrong.split(), LAST, code=2).stderr
 

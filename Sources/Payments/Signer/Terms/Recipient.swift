@@ -92,13 +92,27 @@ struct KnownRecipients: Sendable {
         let text = try node.string()
         if let known = byName[text] { return (chain.address(known.address.bytes), [known]) }
         guard chain.network.mayHaveAddress(text) else {
-            let similar = byName.keys.filter { $0.lowercased() == text.lowercased() }.min()
+            let similar = name(like: text)
             throw node.refusal(
                 .outOfRange, "is neither an address nor a name in the rules",
                 hint: similar.map { "did you mean \(ForeignText.quoted($0))?" })
         }
         let address = try chain.network.address(in: node)
         return (address, names.entries(of: address, on: chain.network))
+    }
+
+    /// A name with other digits, or without a common start or end, is more likely someone else's than a typo.
+    private func name(like text: String) -> String? {
+        let typed = text.lowercased()
+        let digits = typed.filter(\.isNumber)
+        let candidates = byName.keys.filter { name in
+            guard abs(name.utf8.count - text.utf8.count) <= 2 else { return false }
+            let known = name.lowercased()
+            let sharesEnd = known.prefix(2) == typed.prefix(2) || known.suffix(2) == typed.suffix(2)
+            return sharesEnd && known.filter(\.isNumber) == digits
+        }.sorted()
+        let nearest = FieldSuggestion.nearest(to: typed, among: candidates.map { $0.lowercased() })
+        return candidates.first { $0.lowercased() == nearest }
     }
 
     private func isOnChain(_ entry: Names.KnownAddress) -> Bool { entry.isOn(chain.ruleID) }

@@ -21,23 +21,33 @@ enum InboxSubject {
 
 /// How a user names something in the inbox.
 struct InboxSubjectOptions: ParsableArguments {
-    @Argument(help: "The ID of a request, list or proposal, or its first few digits.")
+    @Argument(help: "The ID of a request, list or proposal, or its first few digits, or a payment ID.")
     var id: String?
 
     @Option(help: ArgumentHelp("Instead of an ID, the name of a list of payments.", valueName: "name"))
     var list: String?
 
+    @Option(help: ArgumentHelp("Instead of an ID, a payment ID that has only hexadecimal digits.", valueName: "id"))
+    var payment: String?
+
+    /// Digits always name a request. Otherwise, anyone could give a payment the ID of the request that a person means.
+    var paymentID: String? {
+        guard let id else { return payment }
+        return id.allSatisfy { $0.isASCII && $0.isHexDigit } ? nil : id
+    }
+
     func validate() throws {
-        guard (id == nil) != (list == nil) else {
-            throw ValidationError("Specify either an ID or --list. To list the IDs, run: renclave inbox")
+        guard [id, list, payment].count(where: { $0 != nil }) == 1 else {
+            throw ValidationError("Specify an ID, --list or --payment. To list the IDs, run: renclave inbox")
         }
-        if let id { try InboxIdentifier.requireDigits(id) }
+        if let id, paymentID == nil { try InboxIdentifier.requireDigits(id) }
     }
 
     func fetch(from address: GatewayAddress, in session: CommandSession) async throws -> InboxSubject {
         let (entries, proposals) = try await GatewayClient.withClients(of: [address], in: session) {
             (try await $0[0].inbox(), try await $0[0].proposals())
         }
+        if let paymentID { return .request(try Self.request(ofPayment: paymentID, among: entries)) }
         let lists = InboxList.all(in: entries)
         let reports = await ListReports(of: lists, at: address, in: session)
         func subject(_ list: InboxList, _ group: PaymentGroup?) -> InboxSubject {
@@ -49,11 +59,30 @@ struct InboxSubjectOptions: ParsableArguments {
             if list.identifier.hasPrefix(digits) { found.append(subject(list, nil)) }
             found += list.groups.filter { $0.identifier.hasPrefix(digits) }.map { subject(list, $0) }
         }
+        let isRequest = entries.contains { $0.name.hasPrefix(digits) }
+        if found.isEmpty, !isRequest, let id, entries.contains(where: { $0.text.paymentID == id }) {
+            throw CommandFailure.failed(
+                "No request's ID begins with \(id), but a payment has that ID.", hint: "Name it with --payment \(id)")
+        }
         guard let first = found.first else { return .request(try entries.entry(beginningWith: digits)) }
-        guard found.count == 1, !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
+        guard found.count == 1, !isRequest else {
             throw CommandFailure.severalIdentifiers(beginningWith: digits)
         }
         return first
+    }
+
+    /// A payment that was corrected or sent again also has requests that have ended.
+    private static func request(ofPayment id: String, among entries: [InboxEntry]) throws(CommandFailure) -> InboxEntry
+    {
+        let all = entries.filter { $0.text.paymentID == id }
+        let open = all.filter { $0.state == .waiting || $0.state == .approved }
+        let found = open.isEmpty ? all : open
+        guard found.count == 1 else {
+            throw .failed(
+                found.isEmpty ? "The inbox has no payment with this ID." : "Several requests have this payment ID.",
+                hint: "To see the requests and their IDs, run: renclave inbox --all")
+        }
+        return found[0]
     }
 
     private func named(among lists: [InboxList]) throws(CommandFailure) -> InboxList {
