@@ -102,9 +102,9 @@ package struct CellDate {
         return readings.contains { other.readings.contains($0) } ? .unknown : .different
     }
 
-    /// Whether it can mean a later day.
-    package func mayFollow(_ other: CellDate) -> Bool {
-        readings.contains { other.readings[0].lexicographicallyPrecedes($0) }
+    /// Whether each day that it can mean is later.
+    package func follows(_ other: CellDate) -> Bool {
+        readings.allSatisfy { other.readings[0].lexicographicallyPrecedes($0) }
     }
 
     /// Such as `2026-10-31` for `46326`.

@@ -54,13 +54,22 @@ package struct ColumnChoices: Sendable {
             .joined(separator: " ")
     }
 
+    /// An option that takes only a heading, such as `--ignore`, ready to paste.
+    package static func option(named name: String, for heading: String) -> String {
+        "\(name) \(spelling(of: heading).shellWord)"
+    }
+
+    /// Punctuation is optional, so a heading with a line break can be typed without it.
+    private static func spelling(of heading: String) -> String {
+        let isPlain = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-") && !heading.contains("=")
+        return isPlain ? heading : heading.lettersAndDigits
+    }
+
     /// An option, ready to paste.
     package static func option(_ choice: Choice, for heading: String, value: String = "") -> String {
-        // Punctuation is optional, so a heading with a line break can be typed without it.
-        let isPlain = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-") && !heading.contains("=")
-        let typed = isPlain ? heading : heading.lettersAndDigits
+        let typed = spelling(of: heading)
         return switch choice {
-        case .ignored: "--ignore \(typed.shellWord)"
+        case .ignored: option(named: "--ignore", for: heading)
         case .meaning(let meaning): "--column \("\(typed)=\(meaning)".shellWord)"
         case .accepted: "--accept \("\(typed)=\(value.typable)".shellWord)"
         }

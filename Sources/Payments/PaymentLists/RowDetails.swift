@@ -14,6 +14,9 @@ package struct RowDetails: Sendable {
         /// nil if the journal has only its digest.
         package let old: String?
         package let new: String
+        /// Whether the sender may let its column differ. Another date or invoice is another debt, unless an invoice
+        /// number shows that it isn't.
+        package let canBeAllowed: Bool
     }
 
     /// Why a row may be another debt than the payment with its ID.
@@ -21,8 +24,29 @@ package struct RowDetails: Sendable {
         case differs([Difference])
         /// It was paid over ``RowDetails/daysOfRepeats`` days ago, and no date or invoice shows that it's the same.
         case old
-        /// The journal remembers no row, and this one has a later date than the payment.
+        /// The journal remembers no row, so this cell can't be compared.
+        case uncompared(heading: String, text: String)
+        /// The journal remembers no row, and this one has a later date than the payment and any confirmation.
         case datedLater(heading: String, date: String)
+    }
+
+    /// What the journal has under the row's ID.
+    package struct Earlier: Sendable {
+        fileprivate let row: RememberedRow?
+        fileprivate let texts: [String]
+        fileprivate let time: String
+        fileprivate let isPaid: Bool
+
+        /// - Parameters:
+        ///   - row: the payment's ``stored`` row. An earlier release, a program or the audit log leaves none.
+        ///   - texts: what is known without that row: the ID and the note.
+        ///   - time: when it was paid, or else requested, in RFC 3339.
+        package init(row: String?, texts: [String], time: String, isPaid: Bool) {
+            self.row = RememberedRow(row)
+            self.texts = texts
+            self.time = time
+            self.isPaid = isPaid
+        }
     }
 
     /// What the sender has said about rows that come again.
@@ -39,7 +63,6 @@ package struct RowDetails: Sendable {
 
     /// For so long after its payment, a row that shows no difference counts as a repeat.
     package static let daysOfRepeats: Int64 = 7
-    private static let firstLine = "row 1"
 
     private let columns: [DetailColumn]
     private let written: [String]
@@ -58,7 +81,7 @@ package struct RowDetails: Sendable {
 
     /// For the field `row` of `POST payments`.
     package var stored: String {
-        var text = Self.firstLine
+        var text = RememberedRow.firstLine
         for line in cells.map(\.stored) where text.utf8.count + line.utf8.count < PaymentOrder.mostRowBytes {
             text += "\n\(line)"
         }
@@ -67,42 +90,41 @@ package struct RowDetails: Sendable {
 
     /// Compares the row with the payment that has its ID. A cell that is empty in either row is no difference.
     ///
-    /// - Parameters:
-    ///   - remembered: the payment's ``stored`` row. An earlier release, a program or the audit log leaves none.
-    ///   - paid: when it was paid, in RFC 3339; nil while it's open.
     /// - Returns: nil if the row repeats that payment.
-    package func doubt(remembered: String?, paid: String?, now: Moment, given consent: Consent) -> Doubt? {
-        let earlier = Self.values(in: remembered)
-        let compared = cells.filter { !consent.mayDiffer.contains(DetailColumn.name(of: $0.column.heading)) }
-        var differences: [Difference] = []
-        var isSameDebt = false
-        for cell in compared {
-            guard let value = earlier?[cell.column.key] else { continue }
-            switch cell.compared(with: value) {
-            case .different:
-                let old = DetailColumn.Cell.text(in: value)
-                differences.append(Difference(heading: cell.column.heading, old: old, new: cell.text))
-            case .same: if cell.identifiesDebt { isSameDebt = true }
-            case .unknown: continue
+    package func doubt(about earlier: Earlier, now: Moment, given consent: Consent) -> Doubt? {
+        func mayDiffer(_ cell: DetailColumn.Cell) -> Bool {
+            consent.mayDiffer.contains(DetailColumn.name(of: cell.column.heading))
+        }
+        let day = String(earlier.time.prefix(10))
+        let confirmedDay = consent.paidBy.flatMap { day <= $0 ? $0 : nil }
+        if let row = earlier.row {
+            let proofs = cells.filter { $0.identifiesDebt && !mayDiffer($0) && row.match(of: $0) == .same }
+            let isSameInvoice = proofs.contains { $0.column.kind == .invoice }
+            let differences = cells.compactMap { cell -> Difference? in
+                let canBeAllowed = isSameInvoice || !cell.identifiesDebt
+                guard row.match(of: cell) == .different, !(canBeAllowed && mayDiffer(cell)) else { return nil }
+                return Difference(
+                    heading: cell.column.heading, old: row.text(under: cell.column.key), new: cell.text,
+                    canBeAllowed: canBeAllowed)
+            }
+            guard differences.isEmpty else { return .differs(differences) }
+            guard proofs.isEmpty else { return nil }
+        } else {
+            if let later = firstDate(after: confirmedDay ?? day) {
+                return .datedLater(heading: later.column.heading, date: later.text)
+            }
+            let known = Set(earlier.texts.map(DetailColumn.plain))
+            let unknown = cells.first { !known.contains($0.plain) && ($0.identifiesDebt || !mayDiffer($0)) }
+            if let unknown, confirmedDay == nil {
+                return .uncompared(heading: unknown.column.heading, text: unknown.text)
             }
         }
-        guard differences.isEmpty else { return .differs(differences) }
-        guard let paid, !isSameDebt else { return nil }
-        let day = String(paid.prefix(10))
-        if let confirmed = consent.paidBy, day <= confirmed { return nil }
-        if paid < Moment(milliseconds: now.milliseconds - Self.daysOfRepeats * 86_400_000).rfc3339 { return .old }
-        guard earlier == nil, let payday = CellDate(day) else { return nil }
-        let later = compared.first { $0.column.kind == .date && CellDate($0.text)?.mayFollow(payday) == true }
-        return later.map { .datedLater(heading: $0.column.heading, date: $0.text) }
+        let oldest = Moment(milliseconds: now.milliseconds - Self.daysOfRepeats * 86_400_000).rfc3339
+        return earlier.isPaid && confirmedDay == nil && earlier.time < oldest ? .old : nil
     }
 
-    /// By the keys of the columns; nil unless `send` has written it.
-    private static func values(in stored: String?) -> [String: String]? {
-        let lines = stored?.utf8.split(separator: UInt8(ascii: "\n")) ?? []
-        guard let first = lines.first, first.elementsEqual(firstLine.utf8) else { return nil }
-        return lines.dropFirst().reduce(into: [:]) { values, line in
-            let key = line.prefix { $0 != UInt8(ascii: "=") && $0 != UInt8(ascii: "#") }
-            values[String(decoding: key, as: UTF8.self)] = String(decoding: line.dropFirst(key.count), as: UTF8.self)
-        }
+    private func firstDate(after day: String) -> DetailColumn.Cell? {
+        guard let last = CellDate(day) else { return nil }
+        return cells.first { $0.column.kind == .date && CellDate($0.text)?.follows(last) == true }
     }
 }

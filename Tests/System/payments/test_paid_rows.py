@@ -38,12 +38,11 @@ def test_next_months_row_stops_the_list_and_the_same_row_in_another_file_does_no
     send(payer, OCTOBER)
     payer.restart()
     said = send(payer, NOVEMBER + "E-103,Ann,Ann,7 USD,2026-11-30\n", code=1)
-    assert said.count(OTHER_DATE) == 2 and "--may-differ Date" in said
+    assert said.count(OTHER_DATE) == 2 and "--may-differ" not in said
     marked = "Status,ID,to,amount,Date\nPaid,E-102,Ben,2 USD,31.10.26\nPaid,E-101,Ann,3 USD,31.10.26\n"
     assert "Status" in send(payer, marked + "Paid,B-1,Ben,4 USD,31.10.26\n", code=1)
     assert "2 rows were paid earlier" in send(payer, marked + "Open,B-1,Ben,4 USD,31.10.26\n")
-    send(payer, NOVEMBER, "--may-differ Date")
-    assert OTHER_DATE in send(payer, NOVEMBER, code=1)
+    assert OTHER_DATE in send(payer, NOVEMBER, "--may-differ Date", code=1)
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (3 * DOLLAR, 6 * DOLLAR)
 
 
@@ -89,7 +88,7 @@ def test_a_reference_that_was_paid_before_the_upgrade_stops_another_list(payer):
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (9 * DOLLAR, 3 * DOLLAR)
 
 
-def test_a_journal_that_was_rebuilt_from_the_log_stops_a_row_with_a_later_date(payer, folder):
+def test_a_journal_that_was_rebuilt_from_the_log_stops_a_row_that_it_cannot_compare(payer, folder):
     payer.start().mint()
     paid = OCTOBER.replace("2026", "2020")
     send(payer, paid)
@@ -98,8 +97,9 @@ def test_a_journal_that_was_rebuilt_from_the_log_stops_a_row_with_a_later_date(p
     payer.state = folder / "new"
     payer.start().reaches("E-102", "mined")
     payer.reaches("E-101", "mined")
-    assert "2 rows were paid earlier" in send(payer, paid)
-    assert 'the later "Date" "2068-10-31"' in send(payer, paid.replace("2020", "2068"), code=1)
+    confirmation = re.search(r"--paid-by \S+", send(payer, paid, code=1))[0]
+    assert "2 rows were paid earlier" in send(payer, paid, confirmation)
+    assert 'the later "Date" "2068-10-31"' in send(payer, paid.replace("2020", "2068"), confirmation, 1)
 
 
 @pytest.mark.both_stores

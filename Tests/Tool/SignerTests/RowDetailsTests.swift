@@ -27,7 +27,9 @@ struct RowDetailsTests {
     ) throws -> RowDetails.Doubt? {
         let now = try #require(Moment("2026-11-30T12:00:00Z"))
         let remembered = try old.map { try details($0).stored }
-        return try details(new).doubt(remembered: remembered, paid: paid, now: now, given: consent)
+        let earlier = RowDetails.Earlier(
+            row: remembered, texts: ["E-101", "Rent"], time: paid ?? Self.longAgo, isPaid: paid != nil)
+        return try details(new).doubt(about: earlier, now: now, given: consent)
     }
 
     @Test(
@@ -41,7 +43,10 @@ struct RowDetailsTests {
             ("Start Date", "2026-10-01", "2026-11-01"), ("Date paid", "2026-10-31", "2026-11-30"),
         ])
     func otherDebt(heading: String, old: String, new: String) throws {
-        let expected = RowDetails.Doubt.differs([RowDetails.Difference(heading: heading, old: old, new: new)])
+        // A start date can be that of a contract.
+        let difference = RowDetails.Difference(
+            heading: heading, old: old, new: new, canBeAllowed: heading == "Start Date")
+        let expected = RowDetails.Doubt.differs([difference])
         for paid in [Self.recently, Self.longAgo, nil] {
             #expect(try doubt("\(heading)\n\(old)", "\(heading)\n\(new)", paid: paid) == expected)
         }
@@ -49,8 +54,8 @@ struct RowDetailsTests {
 
     @Test("other text is compared too, but the journal gets only its digest")
     func otherText() throws {
-        let expected = RowDetails.Doubt.differs([RowDetails.Difference(heading: "Note", old: nil, new: "February")])
-        #expect(try doubt("Note\nJanuary", "Note\nFebruary") == expected)
+        let difference = RowDetails.Difference(heading: "Note", old: nil, new: "February", canBeAllowed: true)
+        #expect(try doubt("Note\nJanuary", "Note\nFebruary") == .differs([difference]))
         let stored = try details("Name|Date of birth|Date\nDana|1990-02-03|2026-10-31").stored
         #expect(stored.hasPrefix("row 1\ndate=2026-10-31\nname#") && stored.count == 35)
     }
@@ -101,21 +106,41 @@ struct RowDetailsTests {
         #expect(try doubt(old, new, given: RowDetails.Consent(paidBy: "2026-11-23")) == nil)
     }
 
-    @Test("a column that may differ shows nothing, and a confirmation hides no difference")
+    @Test("no option hides another date, unless an invoice number shows the same debt")
     func consent() throws {
         let (october, november) = ("Pay Date\n2026-10-31", "Pay Date\n2026-11-30")
-        let mayDiffer = RowDetails.Consent(mayDiffer: ["pay_date"])
-        #expect(try doubt(october, november, paid: Self.recently, given: mayDiffer) == nil)
-        #expect(try doubt(october, october, given: mayDiffer) == .old)
-        #expect(try doubt(october, november, given: RowDetails.Consent(paidBy: "2026-12-31")) != nil)
+        let both = RowDetails.Consent(mayDiffer: ["pay_date", "Note"], paidBy: "2026-12-31")
+        #expect(try doubt(october, november, paid: Self.recently, given: both) != nil)
+        let (first, second) = ("Invoice|Pay Date\nNW-1|2026-10-31", "Invoice|Pay Date\nNW-1|2026-11-30")
+        #expect(try doubt(first, second) != nil)
+        #expect(try doubt(first, second, given: both) == nil)
+        #expect(try doubt("Note\nRent", "Note\nHosting", given: both) == nil)
+        #expect(try doubt(october, october, given: RowDetails.Consent(mayDiffer: ["pay_date"])) == .old)
     }
 
-    @Test("if the journal remembers no row, an old payment or a later date needs a confirmation")
-    func forgotten() throws {
-        #expect(try doubt(nil, "Date\n2026-10-31") == .old)
-        #expect(try doubt(nil, "Date|Due date\n2026-11-23|2026-12-23", paid: Self.recently) == nil)
-        let later = try doubt(nil, "Date\n2026-11-30", paid: Self.recently)
-        #expect(later == .datedLater(heading: "Date", date: "2026-11-30"))
+    @Test(
+        "if the journal remembers no row, any cell that the audit log lacks needs a confirmation",
+        arguments: [("Invoice", "NW-2"), ("Date", "2026-11-20"), ("Week", "47"), ("Note", "Hosting")])
+    func forgotten(heading: String, text: String) throws {
+        let row = "ID|\(heading)\nE-101|\(text)"
+        for paid in [Self.recently, Self.longAgo, nil] {
+            #expect(try doubt(nil, row, paid: paid) == .uncompared(heading: heading, text: text))
+            #expect(try doubt(nil, row, paid: paid, given: RowDetails.Consent(paidBy: "2026-11-23")) == nil)
+        }
+    }
+
+    @Test("if the journal remembers no row, its ID and its note repeat a payment for seven days")
+    func onlyLogged() throws {
+        #expect(try doubt(nil, "ID|Note\nE-101|Rent", paid: Self.recently) == nil)
+        #expect(try doubt(nil, "ID|Note\nE-101|Rent") == .old)
+    }
+
+    @Test("a confirmation that stays in a script doesn't cover next month's row")
+    func laterDate() throws {
+        let later = RowDetails.Doubt.datedLater(heading: "Date", date: "2026-11-30")
+        #expect(try doubt(nil, "Date\n2026-11-30", paid: Self.recently) == later)
+        #expect(try doubt(nil, "Date\n2026-11-30", given: RowDetails.Consent(paidBy: "2026-11-23")) == later)
+        #expect(try doubt(nil, "Date\n2026-11-30", given: RowDetails.Consent(paidBy: "2026-11-30")) == nil)
     }
 
     @Test("the widest row fits into a request, with its date")

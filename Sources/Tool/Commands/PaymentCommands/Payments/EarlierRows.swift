@@ -43,8 +43,10 @@ struct EarlierRows {
             var row = Row(row: item.row, payment: payment, isRemembered: remembered != nil)
             // The sender confirms a correction, and its row then replaces the earlier one.
             guard !item.entry.corrects else { return row }
-            let paid = row.isPaid ? row.time : nil
-            row.doubt = item.details?.doubt(remembered: remembered, paid: paid, now: now, given: consent)
+            // A payment without a note is like a row with an empty cell.
+            let texts = [item.row.id, payment.note ?? item.row.note ?? ""]
+            let earlier = RowDetails.Earlier(row: remembered, texts: texts, time: row.time, isPaid: row.isPaid)
+            row.doubt = item.details?.doubt(about: earlier, now: now, given: consent)
             return row
         }
         // An edited file has another name, and still continues its open rows.
@@ -73,29 +75,44 @@ struct EarlierRows {
     /// - Parameter heading: that of the IDs, if it only suggests them. It matters only for payments whose row the
     ///   journal doesn't remember.
     func faults(ifIDsAreGuessedFrom heading: String?) -> [PaymentList.Fault] {
-        let unconfirmed = rows.filter { if case .differs? = $0.doubt { false } else { $0.doubt != nil } }
+        let unconfirmed = rows.filter {
+            switch $0.doubt {
+            case .old?, .uncompared?: true
+            case .differs?, .datedLater?, nil: false
+            }
+        }
         let confirmation = "--paid-by \(unconfirmed.map(\.day).max() ?? "")"
         let guess = heading.map { ColumnChoices.option(.meaning("id"), for: $0) }
         let suspects = Set(moved.filter { !$0.isRemembered }.map(\.row.number))
         return rows.compactMap { each -> PaymentList.Fault? in
             var (cause, options) = (each.sentence, [String]())
+            // A cell that shows another debt gets no option to paste.
+            func fault(_ cause: String, ifSame step: String) -> PaymentList.Fault {
+                let advice = "If this is a new payment, give it a new ID. If it's the same one,"
+                return PaymentList.Fault(row: each.row.number, "\(cause) \(advice) \(step)")
+            }
             switch each.doubt {
             case .differs(let differences)?:
                 cause = "\(each.event) for another row: \(differences.map(\.words).joined(separator: "; "))."
-                options = differences.map(\.option)
+                guard differences.allSatisfy(\.canBeAllowed) else {
+                    return fault(cause, ifSame: "restore or clear what has changed.")
+                }
+                options = differences.map { ColumnChoices.option(named: "--may-differ", for: $0.heading) }
             case .old?:
                 cause += " That is over \(RowDetails.daysOfRepeats) days ago, and there is no date or invoice number "
                 cause += "to compare."
                 options = [confirmation]
+            case .uncompared(let column, let text)?:
+                cause += " The journal doesn't have that row, so this one's \(column.shown), \(text.shown), can't be "
+                cause += "compared."
+                options = [confirmation]
             case .datedLater(let column, let date)?:
                 cause += " The journal doesn't have that row, and this one has the later \(column.shown) \(date.shown)."
-                options = [confirmation]
+                return fault(cause, ifSame: "clear that cell, or give its day in --paid-by.")
             case nil: break
             }
             if let guess, suspects.contains(each.row.number) { options.append(guess) }
-            guard !options.isEmpty else { return nil }
-            let advice = "If this is a new payment, give it a new ID. If it's the same one, add"
-            return PaymentList.Fault(row: each.row.number, "\(cause) \(advice) \(options.joined(separator: " "))")
+            return options.isEmpty ? nil : fault(cause, ifSame: "add \(options.joined(separator: " "))")
         }
     }
 }
@@ -104,10 +121,5 @@ extension RowDetails.Difference {
     fileprivate var words: String {
         guard let old else { return "its \(heading.shown) has changed to \(new.shown)" }
         return "its \(heading.shown) was \(old.shown), and is now \(new.shown)"
-    }
-
-    fileprivate var option: String {
-        let isPlain = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-")
-        return "--may-differ \((isPlain ? heading : heading.lettersAndDigits).shellWord)"
     }
 }
