@@ -25,6 +25,7 @@ package struct UnreadColumn {
     private var seen: Set<String> = []
     private var rowCount = 0
     private var isEmpty = true
+    private var hasHarmlessCell = false
 
     /// The columns of a header that are neither read nor ignored.
     ///
@@ -68,7 +69,11 @@ package struct UnreadColumn {
         let text = row[place].withoutTextFormula
         rowCount += 1
         if !text.isEmpty { isEmpty = false }
-        guard !hasTooManyValues, !isHarmless(text, row) else { return }
+        guard !hasTooManyValues else { return }
+        guard !isHarmless(text, row) else {
+            hasHarmlessCell = true
+            return
+        }
         if accepted.contains(ColumnChoices.anyNumber), text.isQuantity { return }
         let value = text.typable.lowercased()
         if !accepted.contains(value), seen.insert(value).inserted { doubtful.append((row.number, text)) }
@@ -106,7 +111,17 @@ package struct UnreadColumn {
             && doubtful.contains { $0.text.count > 1 }
     }
 
-    /// Adds the options that let its cells pass, except those that speak against their rows.
+    /// The values that could be verdicts in words that aren't known: a status, and any that sets its rows apart.
+    private var unknowns: [Cell] {
+        guard !hasQuantities, !hardlyRepeats || !accepted.isEmpty else { return [] }
+        let against = Set(objections.map(\.row))
+        let rest = doubtful.filter { !against.contains($0.row) }
+        let setsApart = rest.count > 1 || hasHarmlessCell || !accepted.isEmpty
+        guard setsApart || Verdicts.isStatus(heading: heading) else { return [] }
+        return rest.filter { !Verdicts.speaksFor($0.text, under: heading) }
+    }
+
+    /// Adds the options that let its cells pass, except those that speak against their rows, or could.
     func offer(in choices: inout ColumnChoices) {
         if hasQuantities {
             choices.add(.accepted, for: heading, value: ColumnChoices.anyNumber)
@@ -114,7 +129,7 @@ package struct UnreadColumn {
         } else if hardlyRepeats, accepted.isEmpty {
             choices.add(.ignored, for: heading)
         } else {
-            let withheld = Set(objections.map(\.row))
+            let withheld = Set((objections + unknowns).map(\.row))
             for cell in doubtful where !withheld.contains(cell.row) {
                 choices.add(.accepted, for: heading, value: cell.text)
             }
@@ -135,7 +150,14 @@ package struct UnreadColumn {
             text += ". Delete the rows with \(against.prefix(Self.mostShown).map(\.text.shown).joined(separator: ", "))"
             text += ", or accept each value yourself, as in \(option)"
         }
-        return ColumnQuestion(heading: heading, row: (against.first ?? doubtful.first)?.row ?? 0, text: text)
+        let undecided = unknowns
+        if !undecided.isEmpty {
+            let options = undecided.map { ColumnChoices.option(.accepted, for: heading, value: $0.text) }
+            text += ". Only if a value doesn't mean that its rows must be left out, add its option: "
+            text += options.joined(separator: ", or ")
+        }
+        let first = against.first ?? undecided.first ?? doubtful.first
+        return ColumnQuestion(heading: heading, row: first?.row ?? 0, text: text)
     }
 }
 

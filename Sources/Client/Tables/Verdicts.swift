@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// Words that speak against a row. They only keep a value out of the options that a hint offers: a value that is
-/// missing here still stops the file until a person accepts it.
-enum Verdicts {
+/// Words that speak for or against a row. In a column that needs a decision, they only choose the options that a hint
+/// offers: a value that is missing here still stops the file until a person accepts it.
+package enum Verdicts {
     private static let stops: Set<String> = ["paid", "sent", "done", "hold", "held", "stop", "draft", "void", "voided"]
     private static let beginnings = """
         settled processed complete succe executed cancel reject declin denied refunded delet expir blocked fail revers \
@@ -18,6 +18,21 @@ enum Verdicts {
     private static let proofs: Set<String> = ["txid", "hash", "txhash", "until"]
     private static let approvals: Set<String> = ["approved", "approver", "approval", "review", "authorized"]
     private static let waits: Set<String> = ["pending", "awaiting", "waiting", "needs", "under"]
+
+    private static let statuses: Set<String> = ["status", "state", "stage", "statut", "estado"]
+    /// In lower case and without spaces.
+    private static let consents: Set<String> = [
+        "awaitingpayment", "pendingpayment", "ready", "readytopay", "readyforpayment", "approvedforpayment", "payable",
+        "accepted", "authorized", "authorised", "active", "yes", "true", "ok", "bill", "invoice", "expense", "offen",
+        "freigegeben", "aktiv", "ja", "oui", "sí",
+    ]
+    private static let paidWords: Set<String> = ["paid", "bezahlt", "payé", "payée", "pagado", "pagada"]
+    private static let paidDetails: Set<String> = [
+        "already", "bereits", "déjà", "ya", "on", "am", "in", "full", "cash",
+    ]
+    /// These two are in lower case and without spaces. In a note, one of the second may be the reason for a refund.
+    private static let orders: Set<String> = ["onhold", "donotpay", "dontpay", "void", "voided", "nichtzahlen"]
+    private static let endings: Set<String> = ["cancelled", "canceled", "rejected", "duplicate", "storniert"]
 
     /// The values that say that a row is still to be paid, in lower case and without spaces.
     static let open: Set<String> = ["approved", "unpaid", "notpaid", "topay", "due", "overdue", "open"]
@@ -50,6 +65,35 @@ enum Verdicts {
         }
         let isZero = cell.isQuantity && !cell.contains { $0.isDigit && $0 != "0" }
         return !isZero && cell != "-" && !denials.contains(cell.lettersAndDigits)
+    }
+
+    /// Whether the heading is such as `Status`, under which even a value that every row has may stop them all.
+    static func isStatus(heading: String) -> Bool { !statuses.isDisjoint(with: heading.lowercaseWords) }
+
+    /// Whether a cell that doesn't speak against its row is known to let it pass.
+    static func speaksFor(_ cell: String, under heading: String) -> Bool {
+        if open.contains(cell.lettersAndDigits) || consents.contains(cell.lettersAndDigits) { return true }
+        guard !isStatus(heading: heading) else { return false }
+        if isStop(heading: heading) { return true }
+        // An empty comment says nothing, and neither does a quantity. Elsewhere, either could be a missing tick.
+        return isAsked(by: heading) ? cell.isEmpty : cell.isQuantity && cell != "0"
+    }
+
+    /// The parts of a cell that people add a remark in, such as `Hosting` and `paid` in `Hosting (paid)`.
+    package static func remarks(in cell: String) -> [String] {
+        let parts: [Substring] = cell.replacing(" - ", with: ",").split { ",;:|()[]–—".contains($0) || $0.isNewline }
+        return parts.map { String($0) }
+    }
+
+    /// Whether a remark is nothing but a verdict, such as `paid on 3 May` or `on hold`. `Paid Media` is not.
+    package static func isVerdict(_ remark: String, inNote: Bool) -> Bool {
+        let plain = remark.lettersAndDigits
+        if orders.contains(plain) || !inNote && endings.contains(plain) { return true }
+        let words = remark.lowercaseWords.filter { word in
+            !paidDetails.contains(word) && !word.allSatisfy(\.isDigit) && CellDate.month(named: word[...]) == nil
+        }
+        guard let first = words.first, paidWords.contains(first) else { return false }
+        return words.count == 1 || words[1] == "by" || words[1] == "via"
     }
 
     private static func hasStop(_ word: String) -> Bool {

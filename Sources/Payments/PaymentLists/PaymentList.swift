@@ -9,7 +9,7 @@ package import Tables
 import TextFormats
 
 /// The payments in a file with the columns `id`, `to`, `amount` and perhaps `note`, under any usual heading.
-package struct PaymentList: Sendable {
+package struct PaymentList {
     /// What is wrong with a row.
     package typealias Fault = RowFault
 
@@ -56,6 +56,8 @@ package struct PaymentList: Sendable {
     package private(set) var details: [Int: RowDetails] = [:]
     private(set) var otherRecipients: [OtherRecipient] = []
     var rivalIDs: [RivalID] = []
+    /// nil for a single payment.
+    private(set) var header: ListHeader?
 
     /// A list of one, from the command line.
     package init(id: String, to: String, amount: String, note: String?) {
@@ -97,15 +99,26 @@ package struct PaymentList: Sendable {
     /// - Parameters:
     ///   - asset: the symbol for all amounts.
     ///   - isToCancel: other columns then don't matter.
-    ///   - paidRows: the numbers of rows that are paid already, whose other columns don't matter either.
     /// - Throws: if it has no header, no payments, or too many.
     package init(
-        file: [UInt8], choices: ColumnChoices = ColumnChoices(), asset: String? = nil, isToCancel: Bool = false,
-        paidRows: Set<Int> = []
+        file: [UInt8], choices: ColumnChoices = ColumnChoices(), asset: String? = nil, isToCancel: Bool = false
     ) throws(CommandFailure) {
         var choices = choices
         choices.asset = asset
         let header = try ListHeader.find(in: SavedTable.utf8(of: file), choices: choices)
+        try self.init(header, exempting: { _ in isToCancel })
+    }
+
+    /// The file's list again, without regard to the other columns of some rows, such as those that are paid.
+    ///
+    /// - Parameter isExempt: gets a row's number.
+    package func exempting(_ isExempt: @escaping (Int) -> Bool) throws(CommandFailure) -> PaymentList {
+        guard let header else { return self }
+        return try PaymentList(header, exempting: isExempt)
+    }
+
+    private init(_ header: ListHeader, exempting isExempt: @escaping (Int) -> Bool) throws(CommandFailure) {
+        self.header = header
         otherColumns = header.others
         for row in header.start.above where header.holdsPayment(row.cells) || header.hidesPayment(row) {
             faults.append(Fault(row: row.number, "This row looks like a payment, but it is above the header."))
@@ -116,7 +129,7 @@ package struct PaymentList: Sendable {
         }
         guard !written.isEmpty else { throw .failed("The list has no payments below its header.") }
         guessedIDHeading = header.guessedIDHeading
-        if let refusal = try header.refusal(exempting: { isToCancel || paidRows.contains($0) }) {
+        if let refusal = try header.refusal(exempting: isExempt) {
             unclearColumns = refusal.failure
             faults += refusal.faults
         }

@@ -27,7 +27,7 @@ private func choices(_ options: String) throws -> ColumnChoices {
 
 private func read(_ text: String, _ options: String = "", paid: Set<Int> = []) throws -> PaymentList {
     let given = try choices(options)
-    return try PaymentList(file: Array(text.utf8), choices: given, asset: given.asset, paidRows: paid)
+    return try PaymentList(file: Array(text.utf8), choices: given, asset: given.asset).exempting { paid.contains($0) }
 }
 
 private func offered(_ failure: CommandFailure?) -> String {
@@ -65,6 +65,21 @@ struct ColumnOptionsTests {
         #expect(try read(text, "\(offered(for: text)) --accept '\(heading)=\(bad)'").rows.count == 2)
     }
 
+    @Test(
+        "a word that isn't known is left to a person if it is a status, or sets its rows apart",
+        arguments: [
+            ("Status", "Approved", "Frozen"), ("Status", "Frozen", "Frozen"), ("Tags", "", "wait"),
+            ("Compliance", "ok", "flagged"), ("Approved by", "Dana", "Escalated"), ("Freigabe", "1", "0"),
+            ("Freigabe", "x", ""), ("Type", "Bill", "Prepayment"),
+        ])
+    func unknownWord(heading: String, first: String, second: String) throws {
+        let text = "id,to,amount,\(heading)\na,Ann,1 ETH,\(first)\nb,Bob,1 ETH,\(second)"
+        let list = try read(text, offered(for: text))
+        let option = ColumnChoices.option(.accepted, for: heading, value: second)
+        #expect(list.rows.isEmpty && list.faults.first?.sentence.contains(option) == true)
+        #expect(try read(text, "--accept '\(heading)=\(first)' \(option)").rows.count == 2)
+    }
+
     @Test("a missing approval stops a list, even if only paid rows have one")
     func missingApproval() throws {
         let header = "id,to,amount,Status\n"
@@ -81,10 +96,10 @@ struct ColumnOptionsTests {
 
     @Test("--ignore is offered only for values that hardly repeat, and a quantity is never proposed as the amount")
     func ignoring() throws {
-        let rows = (1...10).map { "\n\($0),Ann,1 ETH,XK-\($0),\($0 % 2 == 0 ? "red" : "blue"),31" }.joined()
+        let rows = (1...10).map { "\n\($0),Ann,1 ETH,XK-\($0),red,31" }.joined()
         let text = "id,to,amount,Voucher,Color,Days" + rows
         let options = try offered(for: text)
-        #expect(options == "--ignore Voucher --accept Color=blue --accept Color=red --accept 'Days=<number>'")
+        #expect(options == "--ignore Voucher --accept Color=red --accept 'Days=<number>'")
         #expect(try read(text + "\nz,Ann,1 ETH,new,red,30", options).rows.count == 11)
         #expect(try read(text + "\nz,Ann,1 ETH,new,red,wait", options).faults.map(\.row) == [12])
     }

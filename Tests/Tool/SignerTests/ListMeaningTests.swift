@@ -112,6 +112,21 @@ struct ListMeaningTests {
         #expect(list.faults.isEmpty && list.rows.count == 2)
     }
 
+    @Test(
+        "a row that is tagged in a harmless column or in its note is refused, unless the journal has paid it",
+        arguments: [
+            "Department|Paid Media|paid", "Project|Void Studio|Moon - ON HOLD", "Name|Ann|Bob (cancelled)",
+            "note|Paid leave|already paid on 3 May", "Comment|cancelled|Rent: do not pay",
+            "Description|to be paid by 3 May|paid by card",
+        ])
+    func tagged(column: String) throws {
+        let found = try read(list(with: column)).markedRows
+        #expect(found.keys.sorted() == [3])
+        #expect(found[3]?.flaw(isJournaled: true, isSettled: false) != nil)
+        #expect(found[3]?.flaw(isJournaled: true, isSettled: true) == nil)
+        #expect(try read(list(with: column), ignoring: [String(column.prefix { $0 != "|" })]).markedRows.isEmpty)
+    }
+
     @Test("a column without a heading is judged too, and is named by its number")
     func unnamed() throws {
         let text = "id,,to,amount\na,paid,Ann,1 ETH"
@@ -191,7 +206,8 @@ struct ListMeaningTests {
     @Test(
         "no marked row is skipped, and a mark that every ID has is part of it",
         arguments: [
-            (["#A1", "A2"], [2]), (["A1", "// A2"], [3]), (["#1", "#2"], []), (["# #1", "#2"], [2]),
+            (["#A1", "A2"], [2]), (["A1", "// A2"], [3]), (["#1", "#2"], []), (["paid-1", "A2 (paid)"], [3]),
+            (["# #1", "#2"], [2]),
             (["0051", "=\"0051\"", "52"], [2, 3]),
         ])
     func marks(ids: [String], marked: [Int]) throws {

@@ -161,22 +161,35 @@ struct SendCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let list = try await self.list(in: session)
-        if let unclear = list.unclearColumns {
-            try report(list.faults, in: session)
-            throw unclear
-        }
+        var list = try self.list(in: session)
+        // People mark the rows that they have paid. Such a mark decides nothing if the journal agrees.
+        let marked = try list.unclearColumns == nil ? [] : withOptions(list.exempting { _ in true }).rows
+        if marked.isEmpty { try requireClearColumns(of: list, in: session) }
         do {
-            return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
-                try await send(list, through: $0, in: session)
+            return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) { client in
+                if !marked.isEmpty {
+                    let checked = try await client.check(marked, from: from).response.payments
+                    let paid = Set(zip(marked, checked).filter { $0.1.payment?.state == .mined }.map { $0.0.number })
+                    list = try withOptions(list.exempting { paid.contains($0) })
+                }
+                guard list.unclearColumns == nil else { throw BadRows(faults: list.faults, openCount: 0) }
+                return try await send(list, through: client, in: session)
             }
         } catch  where !cancel && !list.faults.isEmpty && !(error is BadRows) {
             // Without a signer, names and symbols stay unchecked. The faults of the file are known all the same.
             if let failure = error as? CommandFailure { session.output.failure(failure) }
+            try requireClearColumns(of: list, in: session)
             throw try failure(of: list.faults, in: session)
         } catch let bad as BadRows {
+            try requireClearColumns(of: list, in: session)
             throw try failure(of: bad.faults, besideOpen: bad.openCount, in: session)
         }
+    }
+
+    private func requireClearColumns(of list: PaymentList, in session: CommandSession) throws {
+        guard let unclear = list.unclearColumns else { return }
+        try report(list.faults, in: session)
+        throw unclear
     }
 
     private struct BadRows: Error {
@@ -322,38 +335,15 @@ struct SendCommand: ToolCommand {
             "The list has \(RowSummary.count(count, "invalid row")). Nothing was paid\(open > 0 ? earlier : "").")
     }
 
-    private func list(in session: CommandSession) async throws -> PaymentList {
-        guard let file else { return try onChain(singlePayment()) }
-        let (contents, choices) = (try table.contents(of: file, in: session), try table.choices())
-        func read(isToCancel: Bool, paidRows: Set<Int> = []) throws -> PaymentList {
-            var list = try PaymentList(
-                file: contents, choices: choices, asset: asset, isToCancel: isToCancel, paidRows: paidRows)
-            list.allowRepeats(under: mayRepeat)
-            return onChain(list)
-        }
-        let list = try read(isToCancel: cancel)
-        guard list.unclearColumns != nil, !cancel else { return list }
-        // People mark the rows that they have paid. Such a mark decides nothing if the journal agrees.
-        let paid = try await paidRows(among: read(isToCancel: true).rows, in: session)
-        return paid.isEmpty ? list : try read(isToCancel: false, paidRows: paid)
+    private func list(in session: CommandSession) throws -> PaymentList {
+        guard let file else { return try withOptions(singlePayment()) }
+        let contents = try table.contents(of: file, in: session)
+        return try withOptions(PaymentList(file: contents, choices: table.choices(), asset: asset, isToCancel: cancel))
     }
 
-    /// Empty without a signer, so that every row counts as unpaid, and the file is refused.
-    private func paidRows(among rows: [PaymentList.Row], in session: CommandSession) async throws -> Set<Int> {
-        guard !rows.isEmpty else { return [] }
-        do {
-            let checked = try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
-                try await $0.check(rows, from: from).response.payments
-            }
-            return Set(zip(rows, checked).filter { $0.1.payment?.state == .mined }.map { $0.0.number })
-        } catch let failure as CommandFailure {
-            session.output.failure(failure)
-            return []
-        }
-    }
-
-    private func onChain(_ given: PaymentList) -> PaymentList {
+    private func withOptions(_ given: PaymentList) -> PaymentList {
         var list = given
+        list.allowRepeats(under: mayRepeat)
         if let chain { list.require(chain: chain) }
         return list
     }
