@@ -48,21 +48,21 @@ struct DepositCheckTests {
     }
 
     @Test(
-        "a file fails if no wallet was ever used, and warns if only those with the longest numbers were",
+        "a file fails if no wallet was ever used, or none of those that may have lost leading zeros",
         arguments: [
-            ("42 1042", "", "fails"), ("a b", "", "fails"), ("42 1042", "1042", "warns"), ("42 1042", "42", "passes"),
-            ("0042 7 1042", "1042", "passes"), ("1041 1042", "1042", "passes"), ("a bb", "bb", "passes"),
+            ("42 1042", "", "No wallet in"), ("a b", "", "No wallet in"), ("42 1042", "1042", "No wallet whose"),
+            ("0041 42 0043", "0041", "No wallet whose"), ("42 1042", "42", "passes"), ("0042 10042", "10042", "passes"),
+            ("1041 1042", "1042", "passes"), ("a bb", "bb", "passes"),
         ])
     func use(lines: String, used: String, expected: String) async throws {
         let file = try list(lines.split(separator: " ").joined(separator: "\n"))
-        var outcome = "fails"
+        var outcome = "passes"
         do {
-            let warning = try await file.requireUse(unless: .noRow) { $0.contains(used) }
-            outcome = warning == nil ? "passes" : "warns"
+            try await file.requireUse(unless: .noRow) { $0.contains(used) }
         } catch let failure as CommandFailure {
-            #expect(failure.sentence.hasPrefix("No wallet in the file was ever used"))
+            outcome = failure.sentence
         }
-        #expect(outcome == expected)
+        #expect(outcome.hasPrefix(expected))
     }
 
     @Test("a range, an exact file and one with addresses never fail as unused")
@@ -72,8 +72,7 @@ struct DepositCheckTests {
             (range, .noRow), (try list("1", isExact: true), .noRow), (try list("1"), .everyRow),
         ]
         for (file, confirmation) in cases {
-            let warning = try await file.requireUse(unless: confirmation) { _ in false }
-            #expect(warning == nil)
+            await #expect(throws: Never.self) { try await file.requireUse(unless: confirmation) { _ in false } }
         }
     }
 

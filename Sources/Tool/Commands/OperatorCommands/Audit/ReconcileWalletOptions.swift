@@ -81,7 +81,7 @@ struct ReconcileWalletOptions: ParsableArguments {
             result.scope.isListConfirmed = confirmation == .everyRow
             guard let used = result.addressesInUse else { return nil }
             let scope = result.scope
-            let warning = try await list.requireUse(unless: confirmation) { wallets in
+            try await list.requireUse(unless: confirmation) { wallets in
                 let asked = Set(wallets)
                 if derived.contains(where: { asked.contains($0.data) && used.contains($0.address) }) { return true }
                 for node in nodes {
@@ -90,7 +90,6 @@ struct ReconcileWalletOptions: ParsableArguments {
                 }
                 return false
             }
-            if let warning { output.remark("Warning: \(warning)") }
             return nil
         } catch {
             let failure = error as? CommandFailure ?? .failed("Their history couldn't be read.")

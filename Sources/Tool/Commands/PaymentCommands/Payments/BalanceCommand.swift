@@ -125,7 +125,7 @@ struct BalanceCommand: ToolCommand {
     ) async throws {
         let all = read.flatMap(\.self)
         let confirmation = try list.compare(on: output, with: all.map { ($0.data, $0.balance.address) })
-        let warning = try await list.requireUse(unless: confirmation) { wallets in
+        try await list.requireUse(unless: confirmation) { wallets in
             let asked = Set(wallets)
             // A balance that couldn't be read fails the command with its own error.
             if all.contains(where: { asked.contains($0.data) && $0.balance.balance != "0" }) { return true }
@@ -136,7 +136,6 @@ struct BalanceCommand: ToolCommand {
             }
             return false
         }
-        if let warning { output.remark("Warning: \(warning)") }
     }
 
     private var type: String { depositType ?? "deposit" }

@@ -181,11 +181,10 @@ struct SweepCommand: ToolCommand {
         try report(results, on: session.output)
         if let list, misreadings.isEmpty {
             let used = Set(results.lazy.filter { !$0.isUnused }.map(\.data))
-            let warning = try await list.requireUse(unless: confirmation) { wallets in
+            try await list.requireUse(unless: confirmation) { wallets in
                 if wallets.contains(where: used.contains) { return true }
                 return try await signer.hasUsedWallet(among: wallets, of: order, remarkingOn: session.output)
             }
-            if let warning { session.output.remark("Warning: \(warning)") }
         }
         for sentence in misreadings { session.output.failure(.failed(sentence)) }
         return results.contains { [.failed, .pending].contains($0.state) } ? .failed : .done
