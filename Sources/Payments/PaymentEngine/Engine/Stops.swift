@@ -57,8 +57,8 @@ package struct StoredStop: Equatable, Sendable {
     func isSame(as other: StoredStop) -> Bool { kind == other.kind && terms == other.terms }
 }
 
-/// How the audit log, whose stops have only payment IDs, keeps that a list's later rows need approvals: as a hold of IDs
-/// that no payment has. The log keeps them, so their formulas never change.
+/// Tells the audit log that a list's later rows need approvals. Its stops have only payment IDs, so this is a hold of
+/// IDs that no payment has. The log keeps them, so their formulas never change.
 package enum ListMark {
     /// Each begins with this.
     package static let prefix = "held-list:"

@@ -24,8 +24,8 @@ struct InboxDecisionOptions: ParsableArguments {
     func validate() throws {
         if yes, named.paymentID != nil {
             throw ValidationError(
-                "--yes requires the request's full ID, which renclave inbox show prints. With a payment ID, the gateway "
-                    + "could choose what you sign.")
+                "--yes requires the request's full ID, which renclave inbox show prints. With a payment ID, the "
+                    + "gateway could choose what you sign.")
         }
         if yes, let id = named.id, id.count != InboxIdentifier.digits {
             throw ValidationError("--yes requires the full ID. Otherwise the gateway could choose what you sign.")
