@@ -7,12 +7,13 @@ import concurrent.futures
 import contextlib
 import json
 import shutil
+import threading
 import sqlite3
 
 import pytest
 from evm import DOLLAR, ETHER
 from geth_node import METHODS, HTTPFailure
-from instances import ROOT
+from instances import PATIENCE, ROOT
 from jsonschema import Draft202012Validator
 from payer import ANN, Payer, raising, reworded
 from solders.hash import Hash
@@ -171,6 +172,22 @@ def test_sign_refuses_an_id_of_another_journal_and_reads_the_log_only_after_its_
     funded.order("later", "3 SOL")
     results = requests("sign/batch", {"requests": [own | {"payment_id": name} for name in ("later", "three")]})[0]
     assert [each.get("reason") for each in results["results"]] == ["id_conflict", None]
+
+
+def test_a_payment_is_signed_during_an_unbroken_stream_of_sign_calls_for_its_address(funded):
+    def stream():
+        while not is_over.is_set():
+            assert "signature" in funded.signer.ask("sign", signing(funded, 1))[1]
+            has_begun.set()
+
+    has_begun, is_over = threading.Event(), threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        streams = [pool.submit(stream) for _ in range(3)]
+        try:
+            assert has_begun.wait(PATIENCE) and funded.order("rent", "1 SOL")["state"] == "sent"
+        finally:
+            is_over.set()
+    assert not any(each.exception() for each in streams)
 
 
 def test_a_signature_of_sign_is_no_sign_of_a_loss_and_a_recovery_frees_no_such_id(funded):

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import GatewayAPI
 import Intent
 import Logging
 import PaymentEngine
 import PaymentJournal
+import SignerAPI
 import Synchronization
+import Timing
 
 /// Lets the engine and the `sign` calls of each address of a chain take turns at the gateway.
 ///
@@ -23,9 +26,34 @@ final class SigningTurns: Sendable {
     }
 
     private let queues = Mutex<[Address: Queue]>([:])
+    private let priorities = Mutex<[Address: EnginePriority]>([:])
+
+    /// For a `sign` call, which gives way to an engine that keeps losing to such calls.
+    func withTurnOfCall<Value>(
+        for address: Address, in term: Term?, on clock: any SignerClock,
+        _ work: (inout LogStanding) async throws -> Value
+    ) async throws -> Value {
+        while true {
+            var pause = Duration.zero
+            let value = try await withTurn(of: address, in: term) { standing -> Value? in
+                let delay = withPriority(of: address) { $0.admitCall(at: clock.instant) }
+                guard let delay else { return try await work(&standing) }
+                pause = delay
+                return nil
+            }
+            if let value { return value }
+            try await clock.pause(for: pause)
+        }
+    }
+
+    fileprivate func withPriority<Value: Sendable>(
+        of address: Address, _ change: (inout EnginePriority) -> Value
+    ) -> Value {
+        priorities.withLock { change(&$0[address, default: EnginePriority()]) }
+    }
 
     /// Runs the work after that of all earlier callers for the address. It gets the positions that they have left.
-    func withTurn<Value>(
+    fileprivate func withTurn<Value>(
         of address: Address, in term: Term?, _ work: (inout LogStanding) async throws -> Value
     ) async throws -> Value {
         await withCheckedContinuation { (waiter: CheckedContinuation<Void, Never>) in
@@ -62,9 +90,15 @@ extension ChainContext {
     ) async throws -> Value {
         guard claim != nil else { return try await request().0 }
         return try await turns.withTurn(of: payer.address, in: journal.term) { standing in
-            let (value, position) = try await request()
-            if let position { standing.advance(to: position) }
-            return value
+            do {
+                let (value, position) = try await request()
+                if let position { standing.advance(to: position) }
+                turns.withPriority(of: payer.address) { $0.recordAdmission() }
+                return value
+            } catch let error as SignerError where error.reason == Reason.logUnread.rawValue {
+                turns.withPriority(of: payer.address) { $0.recordRefusal(at: clock.instant) }
+                throw error
+            }
         }
     }
 

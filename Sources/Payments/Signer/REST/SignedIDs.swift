@@ -42,7 +42,7 @@ struct SignedIDs: Sendable {
             }
             return try await attempt(transaction, from: nil, in: journal, term) { try await request(nil, $0) }
         }
-        return try await context.turns.withTurn(of: payer.address, in: term) { standing in
+        return try await context.turns.withTurnOfCall(for: payer.address, in: term, on: context.clock) { standing in
             let chain = try await context.nodes.name()
             let account = AccountName(chain: chain, address: payer.address)
             var report = await context.readings.report(.known, for: account, in: term)
