@@ -7,8 +7,8 @@ import concurrent.futures
 import contextlib
 import json
 import shutil
-import threading
 import sqlite3
+import threading
 
 import pytest
 from evm import DOLLAR, ETHER
