@@ -23,7 +23,9 @@ struct Ceiling {
     fileprivate init(_ amount: String, above daily: DailyRules) {
         let name = daily.label.map { "\($0), ceiling" } ?? "ceiling"
         let limit = amount.hasSuffix(" \(daily.symbol)") ? amount : "\(amount) \(daily.symbol)"
-        let fees = daily.limits.dropFirst().map { daily.budget("\(name) fees", of: $0) }
+        // A coin's ceiling counts the fees itself, and approvers see each one.
+        let feeLimits = daily.token == nil ? [] : Array(daily.limits.dropFirst())
+        let fees = feeLimits.map { daily.budget("\(name) fees", of: $0) }
         budgets = [daily.budget(name, of: (daily.symbol, limit))] + fees
         let digits = daily.mostFee.prefix { $0 != " " }
         let fee = WholeUnits(String(digits)) ?? .zero

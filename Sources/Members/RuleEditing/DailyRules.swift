@@ -51,6 +51,8 @@ package struct DailyRules {
     }
 
     static let window = "24h"
+    /// How many a day's fees cover on a network that has no usual fee budget.
+    private static let paymentsAtHighestFee: UInt64 = 100
 
     let terms: Terms
     /// Set in a document that has other rules. It makes the names of the new rule and its budgets their own.
@@ -101,11 +103,8 @@ package struct DailyRules {
             limits = [limit(terms.daily, token?.symbol ?? coin), limit(fees, coin)]
             feeSymbol = coin
         } else {
-            guard terms.dailyFees == nil else {
-                throw .misuse(
-                    "When you pay in the chain's coin, --daily already includes fees. Leave out --daily-fees.")
-            }
-            limits = [limit(terms.daily, coin)]
+            let fees = terms.dailyFees ?? Self.feeLimit(withinCoinLimitOf: terms, on: known)
+            limits = [terms.daily, fees].compactMap { amount in amount.map { limit($0, coin) } }
             feeSymbol = coin
         }
         mostFee = "\(known?.fees.each ?? FirstRules.limits(on: network).fee) \(feeSymbol)"
@@ -116,6 +115,18 @@ package struct DailyRules {
         self.token = token
         tokenAddress = try token.map { token throws(CommandFailure) in try Self.read(token.contract, on: network) }
         try requirePayableToken()
+    }
+
+    /// Without one, a stolen key could burn the whole limit as fees, whatever the allowlist says.
+    ///
+    /// - Returns: nil if the limit itself is no higher.
+    private static func feeLimit(withinCoinLimitOf terms: Terms, on known: KnownChain?) -> String? {
+        let usual = known?.fees.daily ?? (terms.network.family.hasManyCoins ? KnownChain.usualFees.daily : nil)
+        let highest = WholeUnits(FirstRules.limits(on: terms.network).fee) ?? .zero
+        let many = WholeUnits(highest.smallestUnits.times(Self.paymentsAtHighestFee), decimals: highest.decimals)
+        let fees = usual.flatMap { WholeUnits($0) } ?? many
+        guard let daily = WholeUnits(String(terms.daily.prefix { $0 != " " })), fees < daily else { return nil }
+        return fees.description
     }
 
     private static func read(_ contract: String, on network: Network) throws(CommandFailure) -> Address {
@@ -154,7 +165,8 @@ package struct DailyRules {
     private var limitBudgets: [NewBudget] {
         let payments = budget(label ?? Self.budgetName(symbol), of: limits[0])
         guard limits.count == 2 else { return [payments] }
-        var fees = budget(label.map { "\($0), fees" } ?? Self.budgetName(coin), of: limits[1])
+        let usualName = Self.budgetName(token == nil ? "\(coin) fees" : coin)
+        var fees = budget(label.map { "\($0), fees" } ?? usualName, of: limits[1])
         fees.countsOnlyFees = token == nil
         return [payments, fees]
     }
@@ -337,9 +349,11 @@ package struct DailyRules {
     package func summary(caller: String, approvals: Int) -> [(String, String)] {
         let title = terms.chainID?.knownName(on: terms.network) ?? terms.network.name
         let chain = title + (terms.chainID.map { " (chain \($0))" } ?? "")
-        let fees =
-            limits.count == 1
-            ? "included" : "up to \(limits[1].text.withThousands) per \(Self.window); --daily-fees sets this"
+        var fees = "included"
+        if limits.count == 2 {
+            let own = "up to \(limits[1].text.withThousands) per \(Self.window); --daily-fees sets this"
+            fees = token == nil ? "included, and \(own)" : own
+        }
         let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")
         let beyond =
             ceiling?.summary(approvals: approvals) ?? [

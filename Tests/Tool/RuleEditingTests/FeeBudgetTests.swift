@@ -23,6 +23,21 @@ struct FeeBudgetTests {
         #expect(note.contains("about \(count) token payments"))
     }
 
+    @Test(
+        "a stolen key can't burn a coin's limit as fees",
+        arguments: [
+            ("solana", "1000", nil, "0.1 SOL"), ("solana", "1000", "3", "3 SOL"), ("solana", "0.1", nil, nil),
+            ("bitcoin", "5", nil, "0.02 BTC"),
+        ] as [(String, String, String?, String?)])
+    func ofCoin(chain: String, daily: String, given: String?, expected: String?) throws {
+        var terms = DailyRules.Terms(daily: daily, on: try #require(Network(named: chain)), chainID: nil)
+        terms.dailyFees = given
+        terms.ceiling = "2000"
+        let budgets = try EditedRules(terms).rules.rules[0].budgets
+        let fees = budgets.filter(\.countsOnlyFees).map { "\($0.limit) \($0.identity.symbol)" }
+        #expect(fees.first == expected && budgets.count == fees.count + 1)
+    }
+
     @Test("on Ethereum, it covers as many payments under Amsterdam as 0.1 ETH did before")
     func amsterdam() throws {
         var terms = try RandomEdit.terms()

@@ -129,7 +129,7 @@ struct DailyAssetOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The number of decimals that the token uses.", valueName: "number"))
     var decimals: Int?
 
-    @Option(help: ArgumentHelp("For tokens and sweeps: the fee limit for any 24 hours, in coins.", valueName: "amount"))
+    @Option(help: ArgumentHelp("The fee limit for any 24 hours, in coins.", valueName: "amount"))
     var dailyFees: String?
 
     @OptionGroup var comparison: ComparisonOptions
