@@ -53,6 +53,18 @@ def test_a_theft_of_exactly_a_deposit_is_named_by_the_hourly_run_and_by_the_mont
     assert found(on_tron.reconcile(month, 1)) == [stolen]
 
 
+def test_an_account_from_a_backend_that_lags_far_behind_hides_no_theft(on_tron):
+    ledger, path = on_tron.ledger, "walletsolidity/getaccount"
+    ledger.node.fund(on_tron.ann)
+    stale = ledger.node.honest(path, {"address": to_hex_address(on_tron.hot)})
+    ledger.deposit(on_tron.hot, coins=5000)
+    stolen = steal(on_tron, 5000 * TRX, is_token=False)
+    ledger.node.pass_blocks(100)
+    answers = iter([stale] * 3)
+    ledger.node.faults[path] = lambda request: next(answers, None) or ledger.node.honest(path, request)
+    assert found(on_tron.reconcile(HOURLY, 1)) == [stolen]
+
+
 def test_blocks_that_failed_are_read_by_a_repeat_on_the_same_block(on_tron):
     ledger, start = on_tron.ledger, position(on_tron)
     ledger.deposit(on_tron.hot, coins=6000)

@@ -20,6 +20,8 @@ struct TronTransactions: Sendable {
 
     /// A transaction refers to one of the last 65,536 blocks, so it can't be mined later than this after it is signed.
     private static let longestLife: Int64 = 3 * 86_400_000
+    /// For more accounts than this, reading the blocks takes far fewer calls than reading each account again.
+    private static let mostConfirmed = 100
 
     let node: TronQueries
     let blocks: TronBlocks
@@ -40,7 +42,8 @@ struct TronTransactions: Sendable {
         var recent = Result<[Execution], ChainReader.Failure>.success([])
         var withoutReceipt: [Execution] = []
         do {
-            let plan = search(in: &history, accounts: accounts)
+            let current = try await confirmed(accounts, in: history)
+            let plan = search(in: &history, accounts: current)
             let entries = try await read(plan.pages, into: &history, recent: &recent)
             withoutReceipt = entries.map(\.execution)
             try await addReceipts(of: entries, to: &history, recent: &recent)
@@ -76,6 +79,33 @@ struct TronTransactions: Sendable {
             guard let lastUse = account.lastUse, account.exists(after: last) else { return false }
             return lastUse >= opening.position(of: coin).time
         }
+    }
+
+    /// An account doesn't say which block it is from, and a node that lags hides the last use of its key. So, like any
+    /// other absence, it takes several responses to show that no key was used, and that the blocks can stay unread.
+    ///
+    /// - Returns: those that can be relied on.
+    private func confirmed(
+        _ accounts: [String: TronQueries.Account], in history: ChainHistory
+    ) async throws -> [String: TronQueries.Account] {
+        let unread = history.closing.block.number - TronReading.spread - max(first, history.opening.earliest.number)
+        guard scope.until == nil, unread > 0, usedCoins(in: history, accounts: accounts).isEmpty else {
+            return accounts
+        }
+        if accounts.count > Self.mostConfirmed, unread <= TronBlocks.mostInRun { return [:] }
+        var current = accounts
+        for _ in 1..<TronQueries.tries {
+            let addresses = current.keys.sorted()
+            let results = try await scope.attempts("accounts", addresses, width: SavedSlices.widthForAddresses) {
+                try await node.account(scope.bytes(of: $0))
+            }
+            for (address, result) in zip(addresses, results) {
+                let known = accounts[address]?.lastUse ?? 0
+                if case .success(let account) = result, account.lastUse ?? 0 <= known { continue }
+                current[address] = nil
+            }
+        }
+        return current
     }
 
     private func search(in history: inout ChainHistory, accounts: [String: TronQueries.Account]) -> Search {
