@@ -125,6 +125,25 @@ def test_coins_stolen_before_the_first_run_are_named_without_the_opening_state(o
     assert found(on_evm.reconcile(f"--from-block {ledger.name}=1", 1)) == [stolen]
 
 
+def test_a_failed_search_for_the_nonces_below_a_payment_does_not_date_a_theft_before_the_period(on_evm):
+    ledger, method = on_evm.ledger, "eth_getBlockByNumber"
+    fund(on_evm)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
+    ledger.submit(on_evm.sign(2))
+    ledger.node.pass_blocks(140)
+
+    def without_transactions(parameters):
+        if parameters[1]:
+            raise Refusal("internal error")
+        return ledger.node.honest(method, parameters)
+
+    ledger.node.faults[method] = without_transactions
+    gaps = " ".join(found(on_evm.reconcile(f"--from-block {ledger.name}=2", 3), "not_checked"))
+    assert "Not all transactions" in gaps and "Before the checked period" not in gaps
+    ledger.node.faults.clear()
+    assert found(on_evm.reconcile(f"--from-block {ledger.name}=2", 1)) == [stolen]
+
+
 def test_events_that_a_provider_repeats_or_withdraws_are_no_theft(on_evm):
     def logs(parameters):
         honest = node.honest("eth_getLogs", parameters)

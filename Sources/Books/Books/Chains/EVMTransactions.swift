@@ -88,20 +88,24 @@ struct EVMTransactions: Sendable {
         let start: Int64 = opening ?? afterEarlier ?? inPeriod.last ?? end
         guard start <= end else { throw contradiction("The node reports that the nonce of \(address) has decreased.") }
         guard opening == nil else { return start..<end }
-        let lowest = await firstNonce(of: address, downFrom: start, in: history)
+        let lowest = try await firstNonce(of: address, downFrom: start, in: history)
         return lowest..<end
     }
 
     /// The receipts don't show whether the unlogged nonces just below theirs are in the period, but the blocks do.
-    /// After a failure, the books report those nonces as earlier ones.
-    private func firstNonce(of address: String, downFrom start: Int64, in history: ChainHistory) async -> Int64 {
+    /// Where the node has dropped that history, the books report those nonces as earlier ones.
+    private func firstNonce(of address: String, downFrom start: Int64, in history: ChainHistory) async throws -> Int64 {
         var finder = NonceFinder(address: address, in: history, scope: scope, call: call)
         var first = start
-        while first > max(0, start - Int64(Self.mostSearches)), !scope.log.has(first - 1, of: address) {
-            guard let block = try? await finder.block(using: first - 1), block > finder.first,
-                (try? await transaction(of: address, nonce: first - 1, inBlock: block)) != nil
-            else { break }
-            first -= 1
+        do {
+            while first > max(0, start - Int64(Self.mostSearches)), !scope.log.has(first - 1, of: address) {
+                guard let block = try await finder.block(using: first - 1), block > finder.first,
+                    try await transaction(of: address, nonce: first - 1, inBlock: block) != nil
+                else { break }
+                first -= 1
+            }
+        } catch let failure as ChainReader.Failure where failure.lacksState {
+            return first
         }
         return first
     }
