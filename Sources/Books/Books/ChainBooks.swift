@@ -44,6 +44,8 @@ struct ChainBooks: Sendable {
     var limits: [String] = []
     /// nil if the node could not be read.
     private(set) var history: ChainHistory?
+    /// What it was read from; nil before that.
+    private(set) var source: (reader: any HistoryReader, scope: ChainScope)?
     /// One for each execution.
     private(set) var causes: [Cause] = []
     private(set) var ledger: [LedgerLine] = []
@@ -67,6 +69,10 @@ struct ChainBooks: Sendable {
         _ scope: ChainScope, from reader: any HistoryReader, covered: ClosedRange<Int64>, used: Set<String>
     ) async {
         isContinued = scope.isContinued
+        // A resumed run's responses can take much memory.
+        var withoutSlices = scope
+        withoutSlices.slices = SavedSlices()
+        source = (reader, withoutSlices)
         do {
             var history = try await reader.history(of: scope)
             history.dropCountedExecutions()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import ChainTransfers
 import Contract
 import NodeAccess
@@ -11,7 +12,8 @@ import TextFormats
 
 /// The payment IDs that earlier runs have seen paid on one chain. They outlast archived logs and pruned blocks.
 ///
-/// Each takes 16 bytes: 12 of a digest of its payer and itself, and 4 of a digest of its transaction's ID.
+/// Each takes 16 bytes: 12 of a digest of its payer and itself, and 4 of a digest of its transaction's ID. A
+/// ``CallersID`` takes a second record.
 struct PaidIDs: Sendable {
     /// What is paid at most once.
     struct Key: Hashable, Sendable {
@@ -60,10 +62,20 @@ struct PaidIDs: Sendable {
 
     private static func number(_ bytes: ArraySlice<UInt8>) -> UInt128 { bytes.reduce(0) { $0 << 8 | UInt128($1) } }
 
-    private static func record(of transaction: LoggedTransaction) -> (key: ArraySlice<UInt8>, mark: ArraySlice<UInt8>)?
-    {
-        guard let key = Key(transaction), let id = transaction.id else { return nil }
-        let digest = SHA256.digest(Array("\(key.payer) \(key.id)".utf8))
+    private typealias Record = (key: ArraySlice<UInt8>, mark: ArraySlice<UInt8>)
+
+    private static func record(of transaction: LoggedTransaction) -> Record? {
+        Key(transaction).flatMap { record(named: "\($0.payer) \($0.id)", of: transaction) }
+    }
+
+    /// No address is the word `caller`.
+    private static func callersRecord(of transaction: LoggedTransaction) -> Record? {
+        CallersID(transaction).flatMap { record(named: "caller \($0.caller) \($0.id)", of: transaction) }
+    }
+
+    private static func record(named name: String, of transaction: LoggedTransaction) -> Record? {
+        guard let id = transaction.id else { return nil }
+        let digest = SHA256.digest(Array(name.utf8))
         return (digest.prefix(keyBytes), SHA256.digest(Array(id.utf8)).prefix(recordBytes - keyBytes))
     }
 
@@ -74,8 +86,15 @@ struct PaidIDs: Sendable {
     }
 
     /// Whether another transaction has paid its ID.
-    func isRepeated(by transaction: LoggedTransaction) -> Bool {
-        guard let record = Self.record(of: transaction), let mark = marks[Self.number(record.key)] else { return false }
+    func isRepeated(by transaction: LoggedTransaction) -> Bool { hasOther(than: Self.record(of: transaction)) }
+
+    /// The same for its caller's ID, from any address of this chain.
+    func isRepeatedForCaller(by transaction: LoggedTransaction) -> Bool {
+        hasOther(than: Self.callersRecord(of: transaction))
+    }
+
+    private func hasOther(than record: Record?) -> Bool {
+        guard let record, let mark = marks[Self.number(record.key)] else { return false }
         return mark != Self.number(record.mark)
     }
 
@@ -83,10 +102,12 @@ struct PaidIDs: Sendable {
     mutating func add(_ books: ChainBooks, next: ChainState) {
         guard let history = books.history else { return }
         for (_, logged) in books.payments(in: history) {
-            guard let record = Self.record(of: logged), marks[Self.number(record.key)] == nil else { continue }
-            marks[Self.number(record.key)] = Self.number(record.mark)
-            records += record.key
-            records += record.mark
+            for case let record? in [Self.record(of: logged), Self.callersRecord(of: logged)] {
+                guard marks[Self.number(record.key)] == nil else { continue }
+                marks[Self.number(record.key)] = Self.number(record.mark)
+                records += record.key
+                records += record.mark
+            }
         }
         var since = completeSince ?? history.opening.block.time
         for block in history.gaps.lost.values { since = max(since, block.time) }
@@ -98,7 +119,7 @@ struct PaidIDs: Sendable {
 
 extension ChainBooks {
     /// An attempt that was replaced was never executed, and one that has failed or was cancelled has moved nothing.
-    fileprivate func payments(in history: ChainHistory) -> [(id: String, logged: LoggedTransaction)] {
+    func payments(in history: ChainHistory) -> [(id: String, logged: LoggedTransaction)] {
         var payments: [(id: String, logged: LoggedTransaction)] = []
         for case (let execution, .logged(let place)) in zip(history.executions, causes) where execution.succeeded {
             if PaidIDs.Key(log.transactions[place]) != nil { payments.append((execution.id, log.transactions[place])) }
@@ -150,7 +171,17 @@ extension ChainBooks {
         }
     }
 
-    /// Asks the node whether one of them has paid.
+    /// Asks the node about a transaction outside the period.
+    func hasPaid(_ transaction: LoggedTransaction) async -> Result<Bool, ChainReader.Failure> {
+        guard let source else { return .failure(ChainReader.Failure("The node of \(chain) couldn't be read.")) }
+        do {
+            return .success(try await source.reader.hasPaid(transaction, in: source.scope))
+        } catch {
+            return .failure(source.scope.failure(error))
+        }
+    }
+
+    /// Asks the node whether one of the earlier attempts has paid.
     mutating func lookUpEarlierAttempts(
         in history: inout ChainHistory, _ scope: ChainScope, from reader: any HistoryReader
     ) async {

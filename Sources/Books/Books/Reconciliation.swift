@@ -155,6 +155,7 @@ package struct Reconciliation: Sendable {
             }
         let since = terms.since ?? span.lowerBound
         for source in sources { chains.append(await books(of: source, since: since, covered: covered)) }
+        await chains.reportIDsPaidFromSeveralAddresses()
         let stops = sources.map { terms.continued?.chains[$0.chain.word]?.state.block.time ?? since }
         let start = stops.min() ?? since
         period = start..<max(start + 1, terms.until ?? max(Moment.now.milliseconds, span.upperBound + 1))

@@ -174,6 +174,59 @@ struct GapTests {
         #expect(watched.findings == [])
     }
 
+    /// The caller `payouts` pays the same ID from this address.
+    private func payment(_ id: String, signedAt number: Int64, from payer: String) -> LoggedTransaction {
+        LoggedTransaction(
+            time: block(number).time, entry: id, payer: payer, id: id, nonce: nil, flows: [], paymentID: "INV-1",
+            note: nil, caller: "payouts", approvers: [])
+    }
+
+    private func quietPeriod(_ first: Int64, mining payments: [LoggedTransaction]) -> ChainHistory {
+        ChainHistory(
+            opening: state(first, [hot: 1, cold: 1]), closing: state(first + 10, [hot: 1, cold: 1]),
+            executions: payments.map { Execution(id: $0.id ?? "", block: first + 1, time: $0.time, signer: $0.payer) })
+    }
+
+    private func repeats(in books: [ChainBooks]) async -> [Finding] {
+        var all = books
+        await all.reportIDsPaidFromSeveralAddresses()
+        return all.flatMap(\.findings)
+    }
+
+    @Test("an ID that a caller has paid from two addresses or on two chains is reported, also after an archive")
+    func repeatedByCaller() async throws {
+        let (one, two) = (payment("one", signedAt: 10, from: "cold"), payment("two", signedAt: 20, from: "hot"))
+        let onOtherChain = payment("one", signedAt: 10, from: "hot")
+        let paid = try paidIDs(after: await books(quietPeriod(10, mining: [one]), [one]))
+        let second = quietPeriod(20, mining: [two])
+        var cases: [[ChainBooks]] = []
+        cases.append([try await books(quietPeriod(20, mining: [one, two]), [one, two])])
+        cases.append([try await books(second, [one, two], paid: paid)])
+        cases.append([try await books(second, [two], paid: paid)])
+        cases.append([try await books(second, [one, two], earlier: .success(true))])
+        let otherChain = try await books(quietPeriod(20, mining: [onOtherChain]), [onOtherChain])
+        cases.append([otherChain, try await books(second, [two])])
+        for each in cases {
+            let findings = await repeats(in: each)
+            #expect(findings.map(\.kind) == [.doubtful] && findings.first?.transaction == "two")
+        }
+    }
+
+    @Test("a caller's attempt from another address counts only if it was mined, and a failed lookup isn't a no")
+    func attemptOfCaller() async throws {
+        let (one, two) = (payment("one", signedAt: 10, from: "cold"), payment("two", signedAt: 20, from: "hot"))
+        let answers: [Result<Bool, ChainReader.Failure>] = [
+            .success(false), .failure(.lacksHistory("it")), .failure(ChainReader.Failure("Down.")),
+        ]
+        var results: [[Finding.Kind]] = []
+        for answer in answers {
+            let read = try await books(quietPeriod(20, mining: [two]), [one, two], earlier: answer)
+            results.append(await repeats(in: [read]).map(\.kind))
+        }
+        let expected: [[Finding.Kind]] = [[], [.uncheckable], [.interrupted]]
+        #expect(results == expected)
+    }
+
     @Test("a token that rounds or rebases is named, and a stablecoin that is short is unexplained")
     func rebasing() async throws {
         func finding(of asset: String, left: UInt64) async throws -> Finding {
