@@ -306,10 +306,10 @@ let tool: [Target] = [
     .module(
         "Tool/Operations",
         [
-            "Attestation", "AuditLog", "AuditReader", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
-            "Intent", "MachineCreation", "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum",
-            "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "TAPNetwork",
-            "TextFormats", "VerifiedLog", .crypto, .nioSSL, .asn1, .x509,
+            "Attestation", "AuditLog", "AuditReader", "CClock", "ChainNaming", "Contract", "GatewayAPI",
+            "GatewayAccess", "InboxLists", "Intent", "MachineCreation", "MachineIdentity", "Members", "Networks",
+            "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
+            "ServerCredentials", "Session", "TAPNetwork", "TextFormats", "VerifiedLog", .crypto, .nioSSL, .asn1, .x509,
         ], optimized: .never),
     .module("Tool/CClock"),
     .module(
@@ -338,12 +338,12 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "AuditLog", "ChainNaming", "Chains", "CommandKit", "Contract", "Decimals", "GatewayAPI", "GatewayAccess",
-            "HTTPClient", "InboxLists", "Intent", "KeyImport", "LocalServer", "Members", "Networks", "NodeAccess",
-            "Operations", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum",
-            "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session", "Settings", "Signer",
-            "SignerAPI", "SignerClient", "StructuredLog", "Tables", "TextFormats", "Timing", "VerifiedLog", "Wallets",
-            .argumentParser, .logging, .nioCore, .nioHTTP1,
+            "AuditLog", "ChainNaming", "ChainTransfers", "Chains", "CommandKit", "Contract", "Decimals", "GatewayAPI",
+            "GatewayAccess", "HTTPClient", "InboxLists", "Intent", "KeyImport", "LocalServer", "Members", "Networks",
+            "NodeAccess", "Operations", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "Protocol",
+            "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session", "Settings",
+            "Signer", "SignerAPI", "SignerClient", "StructuredLog", "Tables", "TextFormats", "Timing", "VerifiedLog",
+            "Wallets", .argumentParser, .logging, .nioCore, .nioHTTP1,
         ], optimized: .never),
     .module(
         "Tool/Commands/ApproverCommands",
@@ -363,7 +363,7 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/OperatorCommands",
         [
-            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "ChainTransfers",
+            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming",
             "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks",
             "NodeAccess", "Operations", "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum",
             "QuotedText", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer",
@@ -488,11 +488,11 @@ let tests: [Target] = [
     .tests(
         "Tool/ToolTests",
         [
-            "Attestation", "AuditLog", "AuditReader", "CommandKit", "Contract", "DevelopmentAttestation",
+            "Attestation", "AuditLog", "AuditReader", "ChainNaming", "CommandKit", "Contract", "DevelopmentAttestation",
             "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MachineCreation", "MemberFormats",
-            "Members", "ModelKit", "OperatorCommands", "Primitives", "Protocol", "Quorum", "QuotedText", "RootCommand",
-            "Rules", "SecretMemory", "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore,
-            .nioPosix,
+            "Members", "ModelKit", "Operations", "OperatorCommands", "Primitives", "Protocol", "Quorum", "QuotedText",
+            "RootCommand", "Rules", "SecretMemory", "Session", "TAPNetwork", "TextFormats", "VectorKit",
+            .argumentParser, .nioCore, .nioPosix,
         ]),
     .tests(
         "Tool/RuleEditingTests",

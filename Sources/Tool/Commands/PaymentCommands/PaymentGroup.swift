@@ -11,8 +11,8 @@ extension CommandGroup {
             name: "Payment",
             subcommands: [
                 SendCommand.self, PaymentsCommand.self, BalanceCommand.self, DepositsCommand.self, SweepCommand.self,
-                WalletCommand.self, SignerCommand.self, BitcoinSignerCommand.self, CallerCommand.self,
-                ProfileCommand.self,
+                WalletCommand.self, SignerCommand.self, ServiceCommand.self, BitcoinSignerCommand.self,
+                CallerCommand.self, ProfileCommand.self,
             ])
     }
 }

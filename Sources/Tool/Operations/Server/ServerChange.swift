@@ -80,33 +80,3 @@ struct ServerChange {
         staged.append(file)
     }
 }
-
-/// A file of `NAME=value` lines. A change keeps all other lines.
-struct UnitSettings {
-    private var lines = ["# Written by \"renclave server\". These settings override renclave.conf."]
-
-    /// A missing file has no settings.
-    init(_ path: String, in session: any ToolSession) throws(CommandFailure) {
-        guard MemberFiles.exists(path) else { return }
-        lines = try ServerFiles.text(of: path, in: session).split(whereSeparator: \.isNewline).map(String.init)
-    }
-
-    var text: String { lines.map { $0 + "\n" }.joined() }
-
-    /// A value without white space and quotation marks; nil if it is missing or empty.
-    subscript(name: String) -> String? {
-        get {
-            let value = lines.compactMap { Self.value(of: name, in: $0) }.last
-            return value == "" ? nil : value
-        }
-        set {
-            lines.removeAll { Self.value(of: name, in: $0) != nil }
-            if let newValue { lines.append("\(name)=\(newValue)") }
-        }
-    }
-
-    private static func value(of name: String, in line: String) -> String? {
-        let bare = line.filter { !$0.isWhitespace && $0 != "\"" && $0 != "'" }
-        return bare.hasPrefix("\(name)=") ? String(bare.dropFirst(name.count + 1)) : nil
-    }
-}

@@ -20,7 +20,7 @@ extension CommandSession {
     /// The only options that may have another URL. They name the user's own backend, or are just text.
     private static let openOptions = ["--webhook", "--screening-url", "--notify", "--note", "--reason", "--message"]
     /// These commands change the machine itself.
-    private static let machineCommands = ["server", "network"]
+    private static let machineCommands = ["server", "service", "network"]
 
     /// The session with a sandbox's settings instead of the user's.
     ///

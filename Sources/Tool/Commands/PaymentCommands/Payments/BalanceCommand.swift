@@ -96,7 +96,8 @@ struct BalanceCommand: ToolCommand {
         let list = try await depositList(under: rules, on: chains, in: session)
         if let list, !list.hasAddresses { _ = try list.compare(on: session.output, with: []) }
         let wallets = try wallets(of: list?.deposits ?? [], in: session)
-        let location = try JournalOptions.location(named: source.state, in: session)
+        let isAtService = try source.state == nil && ServiceLink(in: session) != nil
+        let location = isAtService ? nil : try JournalOptions.location(named: source.state, in: session)
         // A machine without a signer has no journal in the usual place.
         let journal = try location.flatMap {
             source.state == nil ? try? JournalReader(at: $0) : try JournalReader(at: $0)

@@ -119,7 +119,7 @@ struct SignerAccessOptions: ParsableArguments {
         let missing = CommandFailure.misuse(
             "Specify a running signer, or a node and a wallet.",
             hint: "Set \(SignerURLOptions.variable), and omit all node, wallet, caller and journal options. Or add "
-                + "--node URL and --wallet FILE.")
+                + "--node URL and --wallet FILE. To start a signer: sudo renclave service --node CHAIN")
         guard namesWallet else { throw missing }
         var options = SignerOptions(
             wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
@@ -149,7 +149,9 @@ extension SignerClient {
 struct SignerURLOptions: ParsableArguments {
     static let variable = "RENCLAVE_SIGNER"
 
-    @Option(help: ArgumentHelp("The URL of a running signer, with its token. (default: \(variable))", valueName: "url"))
+    @Option(
+        help: ArgumentHelp(
+            "The URL of a running signer, with its token. (default: \(variable), or your service)", valueName: "url"))
     var signer: String?
 
     /// nil if no signer is named.
@@ -159,10 +161,17 @@ struct SignerURLOptions: ParsableArguments {
 
     /// nil if no signer is named.
     func remote(in session: CommandSession) throws(CommandFailure) -> RemoteSigner? {
-        guard let url = signer ?? session.environment(Self.variable).flatMap({ $0.isEmpty ? nil : $0 }) else {
-            return nil
+        guard let signer else { return try Self.usual(in: session) }
+        return try RemoteSigner(url: signer, from: "--signer", in: session)
+    }
+
+    /// The signer in the variable, or else the caller's service; nil without either.
+    static func usual(in session: CommandSession) throws(CommandFailure) -> RemoteSigner? {
+        if let url = session.environment(variable), !url.isEmpty {
+            return try RemoteSigner(url: url, from: variable, in: session)
         }
-        return try RemoteSigner(url: url, from: signer == nil ? Self.variable : "--signer", in: session)
+        guard let link = try ServiceLink(in: session) else { return nil }
+        return try RemoteSigner(url: link.url(in: session), from: link.path, in: session.withoutEnvironment)
     }
 }
 
@@ -184,7 +193,7 @@ struct JournalSourceOptions: ParsableArguments {
     /// The options with which `payments cancel` reaches the same payments. A journal has no node and no wallet's file.
     func optionsToCancel(in session: CommandSession) -> String {
         if running.signer != nil { return " --signer URL" }
-        if state == nil, session.environment(SignerURLOptions.variable)?.isEmpty == false { return "" }
+        if state == nil, (try? SignerURLOptions.usual(in: session)) != nil { return "" }
         let journal = state.map { " --state \($0.contains("://") ? "URL" : $0.shellWord)" } ?? ""
         return " --node URL --wallet WALLET" + journal
     }

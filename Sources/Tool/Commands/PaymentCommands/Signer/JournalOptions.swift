@@ -11,7 +11,7 @@ import VerifiedLog
 
 /// Where a signer keeps its journal, and how it looks after the transactions in it.
 struct JournalOptions: ParsableArguments {
-    private static let stateVariable = "RENCLAVE_SIGNER_STATE"
+    static let stateVariable = "RENCLAVE_SIGNER_STATE"
     private static let defaults = SendingOptions()
 
     @Option(
@@ -59,7 +59,13 @@ struct JournalOptions: ParsableArguments {
     }
 
     /// nil if there is no place for a journal.
-    static func location(named state: String?, in session: CommandSession) throws(CommandFailure) -> JournalLocation? {
+    ///
+    /// - Parameter caller: the value of `--caller`.
+    /// - Throws: also if no journal is named, and the caller's is at its service.
+    static func location(
+        named state: String?, caller: String? = nil, in session: CommandSession
+    ) throws(CommandFailure) -> JournalLocation? {
+        if state == nil, let link = try ServiceLink(caller: caller, in: session) { throw link.secondJournal }
         let variable = session.environment(Self.stateVariable).flatMap { $0.isEmpty ? nil : $0 }
         guard let named = state ?? variable else { return usualFolder(in: session).map(JournalLocation.folder) }
         guard named != "none" else { return nil }
@@ -69,7 +75,7 @@ struct JournalOptions: ParsableArguments {
         return location
     }
 
-    private static func usualFolder(in session: CommandSession) -> String? {
+    static func usualFolder(in session: CommandSession) -> String? {
         session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
     }
 
@@ -90,7 +96,7 @@ struct JournalOptions: ParsableArguments {
     ) throws(CommandFailure) {
         guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee requires --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
-        options.sending.state = try Self.location(named: state, in: session)
+        options.sending.state = try Self.location(named: state, caller: access.caller.caller, in: session)
         options.sending.rulesDirectory = Self.usualFolder(in: session)
         options.sending.copyDirectory = Self.copyDirectory(beside: options.sending.state, in: session)
         if case .postgres = options.sending.state, options.chains.isEmpty {

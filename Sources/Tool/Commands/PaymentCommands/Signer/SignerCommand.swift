@@ -9,6 +9,7 @@ import Logging
 import Members
 import Networks
 import NodeAccess
+import Operations
 import PaymentJournal
 import PaymentLists
 import Protocol
@@ -29,6 +30,8 @@ struct SignerCommand: ToolCommand {
             Run the signer alongside your program, and point the program at the URL that it prints. Anyone with that \
             URL can sign whatever the rules permit for the caller. Configure logging with LOG_LEVEL and LOG_FORMAT. \
             SIGHUP reloads the certificate, the tokens, the webhook secret and the gateway token.
+
+            To run it under systemd, use sudo renclave service.
             """,
         examples: [
             "renclave signer hot.wallet --caller payouts.pem --node http://127.0.0.1:8545",
@@ -36,7 +39,7 @@ struct SignerCommand: ToolCommand {
             #"renclave signer hot.wallet --wait 600 --max-fee "0.02 ETH""#,
         ])
 
-    private static let webhookVariable = "RENCLAVE_SIGNER_WEBHOOK"
+    private static let webhookVariable = ServiceRequest.webhookVariable
 
     @OptionGroup var wallets: SignerWalletOptions
 

@@ -5,13 +5,13 @@ import ChainNaming
 import ChainTransfers
 import Networks
 import NodeAccess
-import Operations
-import Signer
+package import Operations
+package import Signer
 import TextFormats
 
 extension NodeReport {
     /// Judges the node. A failure stops payments or their recovery, and a warning doesn't.
-    var findings: [(point: String, finding: Finding)] {
+    package var findings: [(point: String, finding: Finding)] {
         let paths = " The URL must serve both wallet/ and walletsolidity/, which java-tron has on separate ports."
         var cure = "Check --node and --node-header-file."
         if case .tron? = chain?.network.family { cure += paths }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import FoundationEssentials
+import Glibc
+package import Session
+
+/// The signer of one caller, as a service of systemd.
+package struct SignerUnit {
+    /// A start reads the rules, proves each address and asks each node.
+    private static let patience = Duration.seconds(300)
+
+    package let files: SignerFiles
+
+    /// Fails unless this process can change services.
+    package static func requireControl() throws(CommandFailure) {
+        guard geteuid() == 0 else {
+            throw .failed("Only root can change this machine's services.", hint: "Run the command with sudo.")
+        }
+        guard MemberFiles.isDirectory("/run/systemd/system") else {
+            throw .failed(
+                "systemd isn't running on this machine.", hint: "For containers, see docs/operating/signer.md.")
+        }
+    }
+
+    /// Waits until no other command changes a signer. The lock ends with the process.
+    package init(caller: String) throws(CommandFailure) {
+        files = SignerFiles(caller: caller)
+        guard !caller.hasPrefix("."), !caller.hasPrefix("-") else {
+            throw .failed("A service's caller can't have a name that begins with a period or a hyphen.")
+        }
+        guard try property("LoadState") == "loaded" else {
+            throw .failed(
+                "The unit \(files.unit) isn't installed, or is masked.",
+                hint: "Install the renclave package, or run: sudo make install")
+        }
+        try ServerFiles.makeDirectory(SignerFiles.folder)
+        _ = try FileLock(directoryOf: files.settings)
+    }
+
+    /// Whether it runs, or waits for its next try.
+    func isWanted() throws(CommandFailure) -> Bool {
+        ["active", "activating", "reloading"].contains(try property("ActiveState"))
+    }
+
+    /// Fails if another process than this service listens on a port.
+    package func requireFree(_ port: UInt16) throws(CommandFailure) {
+        let listeners = Self.sockets(listeningOn: port)
+        guard !listeners.isEmpty, listeners.isDisjoint(with: Self.sockets(of: try property("MainPID"))) else { return }
+        throw .failed(
+            "Another program listens on port \(port). Nothing was changed.",
+            hint: "If that is a signer for \(files.caller), stop it. Otherwise add --listen 127.0.0.1:PORT.")
+    }
+
+    /// Starts it anew, and waits until it listens, which it does only after all its checks. A call to the port could
+    /// reach another program instead.
+    ///
+    /// - Returns: nil once it's ready, or else the end of its log.
+    func restart(on port: UInt16) async throws -> [String]? {
+        let began = Int(Date().timeIntervalSince1970)
+        let deadline = ContinuousClock.now + Self.patience
+        guard (try? run("restart")) != nil else { return log(since: began) }
+        let process = try property("MainPID")
+        while process != "0", ContinuousClock.now < deadline, try property("MainPID") == process {
+            if !Self.sockets(listeningOn: port).isDisjoint(with: Self.sockets(of: process)) { return nil }
+            try await Task.sleep(for: .milliseconds(300))
+        }
+        return log(since: began)
+    }
+
+    /// Runs a command of `systemctl`, such as `enable`.
+    func run(_ verb: String) throws(CommandFailure) {
+        do {
+            try SystemProgram("systemctl", verb, files.unit).run()
+        } catch {
+            throw error.explained(hint: files.logsCommand)
+        }
+    }
+
+    private func property(_ name: String) throws(CommandFailure) -> String {
+        do {
+            let output = try SystemProgram("systemctl", "show", "--value", "--property", name, files.unit).run()
+            return String(decoding: output.withoutLayout, as: UTF8.self)
+        } catch {
+            throw error.explained()
+        }
+    }
+
+    private func log(since time: Int) -> [String] {
+        _ = try? SystemProgram("journalctl", "--sync").run()
+        let program = SystemProgram(
+            "journalctl", "--quiet", "--output=cat", "--lines=6", "--since=@\(time)",
+            "_SYSTEMD_UNIT=\(files.unit).service")
+        let text = String(decoding: (try? program.run()) ?? [], as: UTF8.self)
+        return text.split(whereSeparator: \.isNewline).map(String.init)
+    }
+
+    /// As the links in `/proc/PID/fd` name them. proc_net(5) describes the table.
+    private static func sockets(listeningOn port: UInt16) -> Set<String> {
+        var sockets: Set<String> = []
+        for table in ["/proc/net/tcp", "/proc/net/tcp6"] {
+            guard let file = try? ReadableFile(table) else { continue }
+            defer { file.close() }
+            let text = String(decoding: (try? file.descriptor.read(limit: 1 << 28)) ?? [], as: UTF8.self)
+            for line in text.split(separator: "\n") {
+                let cells = line.split(separator: " ")
+                guard cells.count > 9, cells[3] == "0A", UInt16(cells[1].suffix(4), radix: 16) == port else { continue }
+                sockets.insert("socket:[\(cells[9])]")
+            }
+        }
+        return sockets
+    }
+
+    private static func sockets(of process: String) -> [String] {
+        let folder = "/proc/\(process)/fd"
+        return Directory.files(in: folder).compactMap {
+            try? FileManager.default.destinationOfSymbolicLink(atPath: "\(folder)/\($0)")
+        }
+    }
+}
