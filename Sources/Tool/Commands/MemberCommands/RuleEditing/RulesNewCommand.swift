@@ -38,6 +38,15 @@ struct RulesNewCommand: ToolCommand {
     @OptionGroup var limit: DailyLimitOptions
     @OptionGroup var own: QuorumOptions
 
+    @Flag(help: "Also submit the file to the members, as renclave rules propose does. Requires --daily.")
+    var propose = false
+
+    func validate() throws {
+        guard !propose || limit.asset.daily != nil else {
+            throw ValidationError("--propose requires --daily. Without it, you must edit the file first.")
+        }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         guard let manifest = try await own.manifest(in: session) else { throw QuorumOptions.missing }
         guard !MemberFiles.exists(file) else {
@@ -71,8 +80,20 @@ struct RulesNewCommand: ToolCommand {
             session.output.remark(remark)
         }
         written.rules.remarkOnGrant(under: manifest, to: session.output)
+        if propose { return try await submit(in: session) }
         for line in [""] + nextSteps(paysAnyone: terms.receivers.isEmpty) { session.output.remark(line) }
         return .done
+    }
+
+    private func submit(in session: CommandSession) async throws -> CommandStatus {
+        try session.output.lines([""])
+        let quorum = own.quorum.map { ["--quorum", $0] } ?? []
+        do {
+            return try await RulesProposeCommand.parse(quorum + ["--", file]).run(in: session)
+        } catch {
+            session.output.remark("\(file) was kept. To continue, run: renclave rules propose \(file.shellWord)")
+            throw error
+        }
     }
 
     private func warnOfEarlierRules(under manifest: CheckedManifest, in session: CommandSession) throws {
