@@ -103,6 +103,11 @@ struct DetailColumn: Sendable {
             .map { $0.allSatisfy(\.isDigit) ? withoutLeadingZeros($0) : String($0) }.joined(separator: " ")
     }
 
+    /// As a stored line has it after its key.
+    static func digest(ofPlain plain: String) -> String {
+        "#" + Hex.encode(Array(SHA256.digest(Array(plain.utf8)).prefix(4)))
+    }
+
     /// `$1,200.50`, `1.200,5` and `01200.500` are all `1200.5`.
     private static func number(in text: String) -> String {
         let kept = text.filter { $0.isDigit || $0 == "." || $0 == "," }
@@ -139,7 +144,7 @@ extension DetailColumn.Cell {
         return column.key + (isShort && (isDate || identifiesDebt) ? "=\(text)" : digest)
     }
 
-    private var digest: String { "#" + Hex.encode(Array(SHA256.digest(Array(plain.utf8)).prefix(4))) }
+    private var digest: String { DetailColumn.digest(ofPlain: plain) }
 
     /// - Parameter earlier: what follows the key in a stored line.
     func compared(with earlier: String) -> CellMatch {

@@ -12,6 +12,8 @@ enum ListColumn: String, ColumnRole {
     case token = "token_address"
 
     static let required = [Self.id, .to, .amount]
+    /// The ``rankAsID(_:)`` of invoices and bills. Later ranks may count lines or people.
+    static let rankOfDebts = 2
 
     private static let debts: Set<String> = ["invoice", "bill", "beleg", "rechnungsnummer", "pièce", "factura"]
     private static let serials: Set<String> = ["id", "uuid", "number", "num", "no", "nr", "ref", "reference"]
@@ -91,7 +93,7 @@ enum ListColumn: String, ColumnRole {
         if plain == "paymentid" { return 0 }
         // Plain numbers may only count the lines.
         if plain == "id" { return column.hasOnly(\.isQuantity) ? 3 : 1 }
-        if !words.isDisjoint(with: debts) { return 2 }
+        if !words.isDisjoint(with: debts) { return rankOfDebts }
         if HarmlessHeadings.isPersonsNumber(column.heading) { return 6 }
         if words.isDisjoint(with: serials) { return nil }
         return words.isDisjoint(with: ["ref", "reference"]) ? 4 : 5

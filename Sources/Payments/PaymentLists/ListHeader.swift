@@ -51,6 +51,9 @@ struct ListHeader {
     /// The columns that say what is paid to whom.
     var termPlaces: Set<Int> { Set(places.filter { $0.key != .id && $0.key != .note }.values) }
 
+    /// The heading of the IDs, as options name it.
+    var idHeading: String { places[.id].map { layout.columns[$0].heading } ?? "" }
+
     /// The heading of the IDs, if it only suggests them. In many exports, a reference repeats every month.
     var guessedIDHeading: String? {
         guard let place = places[.id], !layout.isChosen(.id) else { return nil }
@@ -152,11 +155,14 @@ struct ListHeader {
             $0.place != places[.id] && !termPlaces.contains($0.place)
                 && (Column.id.isNamed(by: $0.heading) || Column.rankAsID($0) != nil)
         }
-        return columns.flatMap { column in
-            layout.rows.compactMap { row -> PaymentList.RivalID? in
+        return columns.flatMap { column -> [PaymentList.RivalID] in
+            let namesDebts = Column.rankAsID(column).map { $0 <= Column.rankOfDebts } ?? false
+            return layout.rows.compactMap { row -> PaymentList.RivalID? in
                 let text = row[column.place]
                 guard (1...Self.mostNameBytes).contains(text.utf8.count) else { return nil }
-                return PaymentList.RivalID(row: row.number, heading: column.heading, id: PaymentID(text).text)
+                return PaymentList.RivalID(
+                    row: row.number, heading: column.heading, id: PaymentID(text).text,
+                    namesDebt: namesDebts && text.contains(where: \.isDigit))
             }
         }
     }

@@ -56,6 +56,8 @@ package struct PaymentList {
     package private(set) var details: [Int: RowDetails] = [:]
     private(set) var otherRecipients: [OtherRecipient] = []
     var rivalIDs: [RivalID] = []
+    /// The names of the columns that `--may-repeat` gives.
+    var repeatable: Set<String> = []
     /// nil for a single payment.
     private(set) var header: ListHeader?
 

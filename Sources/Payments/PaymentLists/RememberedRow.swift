@@ -27,6 +27,21 @@ struct RememberedRow: Sendable {
         values[cell.column.key].map { cell.compared(with: $0) } ?? .unknown
     }
 
+    func hasCell(under key: String) -> Bool { values[key] != nil }
+
+    /// The sorted keys of its columns, by the ``digest(of:)`` of their cells.
+    var keysByDigest: [String: [String]] {
+        var keys: [String: [String]] = [:]
+        for (key, value) in values.sorted(by: { $0.key < $1.key }) {
+            let written = DetailColumn.Cell.text(in: value)
+            keys[written.map { Self.digest(of: $0) } ?? value, default: []].append(key)
+        }
+        return keys
+    }
+
+    /// The same for each way in which a spreadsheet saves a cell.
+    static func digest(of cell: String) -> String { DetailColumn.digest(ofPlain: DetailColumn.plain(cell)) }
+
     /// nil if the journal has only a digest.
     func text(under key: String) -> String? { values[key].flatMap { DetailColumn.Cell.text(in: $0) } }
 }

@@ -62,12 +62,16 @@ package struct SignerClient: Sendable {
     package func carryOn(with ids: Set<String>) { start?(ids) }
 
     /// Checks a list, and pays nothing.
+    ///
+    /// - Parameter searchingRows: whether to look for the IDs in the rows that the journal remembers, too.
     package func check(
-        _ rows: [PaymentList.Row], from sender: String?, under terms: ListTerms = ListTerms()
+        _ rows: [PaymentList.Row], from sender: String?, under terms: ListTerms = ListTerms(),
+        searchingRows: Bool = false
     ) async throws -> CheckedRows {
         let list = ListToCheck {
             $0.from = sender
             $0.payments = rows.map { .success($0.terms(under: terms)) }
+            $0.searchesRows = searchingRows
         }
         return try CheckedRows(await patience.retrying { try await signer.check(list) }, count: rows.count)
     }

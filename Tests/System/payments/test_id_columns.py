@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """A row that was paid under one column's ID isn't paid again under another's."""
 
+import pytest
 from exports import Bookkeeper
 from payer import ANN, BEN
 
@@ -19,11 +20,21 @@ def test_the_offered_id_column_does_not_pay_again_what_another_column_has_paid(p
     keeper.is_stopped(bills, "Row 3", '"NW-2292"')
 
 
+@pytest.mark.both_stores
+def test_a_bill_is_not_paid_again_after_its_old_id_has_left_the_file_or_its_amount_was_edited(payer):
+    keeper = Bookkeeper(payer)
+    keeper.pays("id,Invoice,to,amount\n5,NW-1,Ann,7 USDC\n6,,Ben,9 USDC\n", {ANN: 7, BEN: 9},
+                "--column id=id --ignore Invoice")
+    keeper.options = "--column Invoice=id --ignore id"
+    said = keeper.is_stopped("id,Invoice,to,amount\n8,NW-1,Ann,8 USDC\n6,B-1,Ben,10 USDC\n", "Row 2", 'the ID "5"')
+    assert "Row 3: The journal already has a payment of another amount" in said
+
+
 def test_a_staff_number_that_once_was_the_id_may_repeat_if_the_sender_says_so(payer):
     keeper = Bookkeeper(payer)
     keeper.pays("id,to,amount\nE-101,Ann,3 USDC\n", {ANN: 3})
     november = "id,Employee ID,to,amount\nbonus-1,E-101,Ann,1 USDC\nslip-11,E-101,Ann,3 USDC\n"
-    assert "Row 2" not in keeper.is_stopped(november, "Row 3", "--may-repeat")
+    keeper.is_stopped(november, "Row 3", "--may-repeat")
     keeper.send(november, "--may-repeat 'Employee ID'")
     keeper.is_stopped(november.replace("slip-11", "slip-12"), "Row 3", '"E-101"')
     assert payer.payment("slip-11")["state"] == "mined"

@@ -64,11 +64,13 @@ package struct CheckedRow: APIObject {
     package var isListHeld = false
     package var loggedStop: String?
     package var row: String?
+    package var mentions: [RowMention]?
 
     package static let members: [Member<Self>] = [
         Member(
             \.error, "error", SignerRefusal.form.optional,
-            "Why the row is invalid. An invalid row has no other fields, except `unknown_name`."),
+            "Why the row is invalid. An invalid row has no other fields, except `unknown_name` and those of "
+                + "`search_rows`."),
         Member(
             \.isUnknownName, "unknown_name", TrueOrAbsent(),
             "With an error about `to`: true if the rules don't have that name, in any case or on any chain."),
@@ -112,6 +114,10 @@ package struct CheckedRow: APIObject {
             \.loggedStop, "stopped", Forms.word([cancelled, held]).optional,
             "Set if the journal doesn't have the payment, but it was stopped before, as the audit log shows."),
         Member(\.row, "row", Text().optional, "The `row` that `payment` was requested with."),
+        Member(
+            \.mentions, "mentions", List(Nested<RowMention>()).optional,
+            "With `search_rows`: other payments to this recipient whose `row` has this ID, one for each kind "
+                + "of file."),
     ]
 
     package init() {}
@@ -127,6 +133,21 @@ package struct CheckedRow: APIObject {
     private static let forecasts =
         [permitted] + [Reason.approvalRequired, .notPermitted, .overBudget, .noGrant].map(\.rawValue)
         + [SignerError.Cause.feeTooHigh, .nodeRefused].map(\.rawValue)
+}
+
+/// A payment whose remembered row has another payment's ID in a cell.
+package struct RowMention: APIObject {
+    package var id = ""
+    package var columns: [String] = []
+    package var idColumns: [String] = []
+
+    package static let members: [Member<Self>] = [
+        Member(\.id, "id", Text(), "That payment's own ID."),
+        Member(\.columns, "columns", List(Text()), "The columns that have the ID that was looked for."),
+        Member(\.idColumns, "id_columns", List(Text()), "The columns that have its own ID."),
+    ]
+
+    package init() {}
 }
 
 /// What a list needs of one asset.

@@ -100,6 +100,7 @@ package struct ListToCheck: APIObject {
     /// A malformed row gets its own error, and doesn't fail the call.
     package var payments: [Result<OrderTerms, RequestError>] = []
     package var asksNode = false
+    package var searchesRows = false
 
     package static let members: [Member<Self>] = [
         Member(\.from, "from", Text().optional, PaymentOrder.senderSummary),
@@ -107,6 +108,10 @@ package struct ListToCheck: APIObject {
         Member(
             \.asksNode, "ask_node", TrueOrAbsent(),
             "Ask the node about each payment that is still to pay. That takes at least one call for each."),
+        Member(
+            \.searchesRows, "search_rows", TrueOrAbsent(),
+            "Also look for each new ID in the `row` of earlier payments to its recipient, and return the `payment` "
+                + "of an `id_conflict`."),
     ]
 
     package init() {}

@@ -41,14 +41,16 @@ struct PayoutPlanner {
 
     private func check(under terms: ListTerms) async throws -> PayoutPlan {
         var list = list
-        var checked = try await client.check(list.rows, from: sender, under: terms)
+        var checked = try await client.check(list.rows, from: sender, under: terms, searchingRows: isList)
         // Only as a correction does the check show both the old terms and the new ones.
         var correcting = terms
         for (row, entry) in zip(list.rows, checked.entries) {
             guard case .failure(let refusal) = entry else { continue }
             if refusal.reason == SignerError.Cause.idConflict.rawValue { correcting.corrections.insert(row.id) }
         }
-        if correcting != terms { checked = try await client.check(list.rows, from: sender, under: correcting) }
+        if correcting != terms {
+            checked = try await client.check(list.rows, from: sender, under: correcting, searchingRows: isList)
+        }
         list.refuseMarkedRows(given: checked.response)
         try await list.refuseOtherAddresses(given: checked.response) {
             try await client.check($0, from: sender).response
@@ -56,7 +58,7 @@ struct PayoutPlanner {
         try await list.refuseRivalIDs(given: checked.response) { rows in
             var lookup = ListTerms()
             lookup.corrections = Set(rows.map(\.id))
-            return try await client.check(rows, from: sender, under: lookup).response
+            return try await client.check(rows, from: sender, under: lookup, searchingRows: true).response
         }
         return PayoutPlan(list, checked, isList: isList, terms: terms, mayCorrect: mayCorrect)
     }
