@@ -28,7 +28,7 @@ INTRODUCTION = """\
 
 This page lists every command and option. It is generated from the help, so `renclave help COMMAND` and `man renclave`
 show the same text. For exit statuses, environment variables, profiles and file formats, see
-[How the command line works](cli-files.md). The [glossary](../concepts/glossary.md) defines the terms."""
+[The tool's conventions and files](cli-files.md). The [glossary](../concepts/glossary.md) defines the terms."""
 SHARED_INTRODUCTION = "Every command accepts `--help` (or `-h`) and `--version`. Several commands accept these options:"
 BUILT_IN_FLAGS = {"--help", "--version"}
 # An option is listed only once if at least this many commands describe it in the same words.

@@ -152,7 +152,7 @@ actor RulesHistory: StoreHolder {
             store.logger.warning(
                 """
                 cannot copy earlier rules from a peer, because the disk is nearly full or AUDIT_FILE.rules has \
-                reached its limit; see docs/operating/evidence.md
+                reached its limit; see docs/operating/statements.md
                 """)
         }
         return false

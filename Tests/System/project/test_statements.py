@@ -31,7 +31,7 @@ def test_each_text_that_the_quorum_key_signs_is_listed():
 
 def test_each_file_that_the_gateway_keeps_beside_its_audit_log_is_listed():
     files = [f"`AUDIT_FILE.{ending}`" for ending in in_sources(r'static let suffix = "\.(\w+)"', "HostGateway")]
-    assert not missing(files, part("docs/reference/installation.md", "Next to the audit log"))
+    assert not missing(files, part("docs/deployment.md", "Next to the audit log"))
 
 
 def test_each_algorithm_from_libsodium_is_listed():

@@ -162,7 +162,7 @@ def test_the_page_runs(trial, instance, members):
 
 
 ROWS = re.findall(r"(?m)^\| `([a-z-]+)` \|([\d ]+)\| (\w+) \|([\w, ]+)\| (\S+) \| (\S+) \|$",
-                  (ROOT / "docs/reference/known-tokens.md").read_text())
+                  (ROOT / "docs/reference/chains.md").read_text())
 
 
 def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):

@@ -157,7 +157,7 @@ signer:
       limits:
         memory: 128Mi
 
-# A private root for development attestation (docs/operating/private-root.md): the name of a secret, and the key in it
+# A private root for development attestation (docs/internals/trial-security.md): the name of a secret, and the key in it
 # that holds the file. Anyone who can read secrets or create pods in the namespace can get it.
 developmentRoot:
   existingSecret: ""

@@ -71,7 +71,7 @@ extension Examination {
         }
         singles += journalFiles.map { "The signer's journal \($0.quoted) exists only on this disk." }
         guard singles.isEmpty else {
-            return .warning(singles.joined(separator: " "), cure: "See docs/operating/machine-loss.md.").reported()
+            return .warning(singles.joined(separator: " "), cure: "See docs/operating/server-recovery.md.").reported()
         }
         guard let runs, let copied = setup.copiedPeers else {
             return .unchecked(
