@@ -332,7 +332,8 @@ let tool: [Target] = [
             "Attestation", "CLinux", "ChainNaming", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess",
             "InboxLists",
             "Intent", "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "QuotedText",
-            "RuleAnalysis", "Rules", "SecretMemory", "Session", "TAPNetwork", "Tables", "TextFormats", "VerifiedLog",
+            "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session", "TAPNetwork", "Tables", "TextFormats",
+            "VerifiedLog",
             "Wallets", .argumentParser,
         ], optimized: .never),
     .module(

@@ -72,6 +72,19 @@ struct CommandLineTests {
         #expect(!(run.output + run.errors).contains("winner"))
     }
 
+    @Test(
+        "only words from a word list, in a row, are taken for a phrase",
+        arguments: [
+            (["--note", phrase.uppercased().replacing("WINNER", with: "WINER")], true),
+            (Array(repeating: "\u{E1}baco", count: 12), true),
+            (["--note", "this is the rent for the office that we have in the north of the city"], false),
+            (Array(repeating: ["--ignore", "tag"], count: 12).flatMap(\.self), false),
+        ] as [([String], Bool)])
+    func wordLists(arguments: [String], isPhrase: Bool) async {
+        let run = await RecordedSession.run(["seed", "validate"] + arguments)
+        #expect(run.errors.contains("look like a seed phrase") == isPhrase)
+    }
+
     @Test("the name of an unreadable file is not printed, because it may be a misplaced secret")
     func fileName() async {
         for arguments in [["seed", "validate", "winner"], ["seed", "generate", "--passphrase-file", "winner"]] {

@@ -94,12 +94,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
-        let arguments = withoutHeadings(arguments)
-        let words = withoutSentence(withoutShareNames(withoutInvited(withoutComparedWords(arguments)))).flatMap {
-            $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
-        }
-        // The shortest phrase has 12 words; no correct command line has nearly as many.
-        guard words.count(where: { $0.allSatisfy(\.isLetter) }) < 12 else {
+        guard !arguments.holdsPhrase else {
             throw .misuse(
                 """
                 The arguments look like a seed phrase. Arguments are visible to other users and are saved in your \
@@ -113,48 +108,5 @@ extension ParsableCommand {
     /// The arguments without the command line that a sandbox runs.
     private static func withoutOtherProgram(_ arguments: [String]) -> [String] {
         arguments.first == "sandbox" ? Array(arguments.prefix { $0 != "--" }) : arguments
-    }
-
-    /// The arguments without a table's name, headings, values and row IDs, or chains and wallets, which may be many.
-    private static func withoutHeadings(_ arguments: [String]) -> [String] {
-        let options = [
-            "--accept", "--ignore", "--column", "--may-differ", "--may-repeat", "--reject", "--list", "--address",
-            "--node", "--from-block", "--type",
-        ]
-        return zip([""] + arguments, arguments).filter { before, argument in
-            let isHeading = options.contains { before == $0 || argument.hasPrefix("\($0)=") }
-            return !isHeading || argument.split(whereSeparator: \.isWhitespace).count >= 12
-        }.map(\.1)
-    }
-
-    /// The arguments without the groups of eight words that people compare.
-    private static func withoutComparedWords(_ arguments: [String]) -> [String] {
-        zip([""] + arguments, arguments).filter { before, argument in
-            let isOption = before == "--words" || argument.hasPrefix("--words=")
-            return !isOption || argument.split(whereSeparator: { $0.isWhitespace || $0 == "," }).count >= 12
-        }.map(\.1)
-    }
-
-    /// The arguments without the names that `server init` invites, of which there may be many.
-    private static func withoutInvited(_ arguments: [String]) -> [String] {
-        guard arguments.starts(with: ["server", "init"]) else { return arguments }
-        return Array(arguments.prefix { $0 != "--member" && $0 != "--caller" })
-    }
-
-    /// The arguments without the reason of a rejection and a note, which are sentences.
-    private static func withoutSentence(_ arguments: [String]) -> [String] {
-        let hasNote = arguments.first == "send" || arguments.starts(with: ["rules", "propose"])
-        guard hasNote || arguments.first == "inbox" else { return arguments }
-        let option = hasNote ? "--note" : "--reason"
-        return zip([""] + arguments, arguments).filter { $0 != option && !$1.hasPrefix("\(option)=") }.map(\.1)
-    }
-
-    /// The arguments without the names of share files: there may be many of them, and errors never repeat them.
-    private static func withoutShareNames(_ arguments: [String]) -> [String] {
-        var isShareName = false
-        return arguments.filter { argument in
-            if argument.hasPrefix("-") { isShareName = ["--share", "--share-json"].contains(argument) }
-            return !isShareName || argument.contains(where: \.isWhitespace)
-        }
     }
 }
