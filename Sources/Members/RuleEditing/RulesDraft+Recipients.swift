@@ -85,7 +85,7 @@ extension RulesDraft {
                 text.append(contentsOf: missing.map(JSONValue.string), to: "to", in: ["rules", .element(place)])
             }
             used.formUnion(chosen)
-            remarks += notes(onRulesThatPayAnyoneOn: group[0].chain, beside: chosen).filter { !remarks.contains($0) }
+            remarks += notes(on: group[0].chain, beside: chosen).filter { !remarks.contains($0) }
         }
         if let unused = try places(choice, fitting: { _ in false }).first(where: { !used.contains($0) }) {
             throw inapplicable(unused, to: recipients)
@@ -99,7 +99,9 @@ extension RulesDraft {
     ) throws(CommandFailure) -> [Int] {
         let (chain, chains) = (group[0].chain, group[0].chains)
         let ceilings = before.ceilings.map(\.name)
+        let holding = Set(before.rules.indices.filter(before.holdsItsRecipients).map { before.rules[$0].name })
         let candidates = try places(choice) { rule in
+            guard !holding.contains(rule.name) else { return false }
             // A rule for sweeps must not begin to pay customers' deposits to a supplier.
             guard chains.contains(where: rule.isFor), rule.paysReceivers(on: chain.network), rule.receivers.payees != []
             else { return false }
@@ -131,13 +133,22 @@ extension RulesDraft {
             "The rule \(names(of: [place])) doesn't apply to \(chains). Choose a different rule with --rule.")
     }
 
-    private func notes(onRulesThatPayAnyoneOn chain: ChainWord, beside chosen: [Int]) -> [String] {
-        let open = openRules(on: chain.network).filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
-        guard !open.isEmpty else { return [] }
-        return [
-            "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
-                + "To pay only listed recipients, run the command again with --only."
-        ]
+    private func notes(on chain: ChainWord, beside chosen: [Int]) -> [String] {
+        let others = before.rules.indices.filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
+        let open = openRules(on: chain.network).filter { others.contains($0) }
+        let holding = others.filter(before.holdsItsRecipients)
+        var notes: [String] = []
+        if !open.isEmpty {
+            notes.append(
+                "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
+                    + "To pay only listed recipients, run the command again with --only.")
+        }
+        if !holding.isEmpty {
+            notes.append(
+                "Note: No one was added to \(names(of: holding)), whose recipients always wait for approval. "
+                    + "If that is what you want, add --rule NAME.")
+        }
+        return notes
     }
 
     /// Gives each address its name, unless the document has done so.

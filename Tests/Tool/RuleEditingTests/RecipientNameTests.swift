@@ -39,6 +39,16 @@ struct RecipientNameTests {
         #expect(try add("Twin", "0x5290abababababababababababababababab9ee7").lookAlikeWarnings.count == 1)
     }
 
+    @Test("a new recipient stays out of a rule that holds its recipients for approval")
+    func held() throws {
+        let terms = #""chain": "ethereum", "chain_ids": [8453], "max_value": "0.5 ETH""#
+        try file.write([#"\#(terms), "to": ["\#(acme)"], "approvals": 2"#, terms])
+        for (name, digit) in [("Ann", "7"), ("Ben", "8")] {
+            let rules = try add(name, "0x" + String(repeating: digit, count: 40)).rules
+            #expect(rules.map { $0.receivers.payees?.count } == [1, name == "Ann" ? 1 : 2])
+        }
+    }
+
     @Test("rules of version 23 open with a name for one chain")
     func version23() throws {
         let path = Vectors.ownFolder.appending(path: "files/23/rules.json").path
