@@ -110,8 +110,18 @@ extension [ProvenRun] {
                 + "no enclave has the key.")
     }
 
-    /// One row for each budget, with what it has left.
-    package var limitRows: [Statement] { (holder ?? first)?.status.budgets.map(Self.limitRow) ?? [] }
+    /// What each budget has left, for the everyday page. One for fees appears only once half of it is spent.
+    package var limitRows: [Statement] {
+        let budgets = (holder ?? first)?.status.budgets ?? []
+        return budgets.filter { !$0.name.hasSuffix("fees") || Self.isHalfSpent($0) }.map(Self.limitRow)
+    }
+
+    private static func isHalfSpent(_ budget: RunStatus.Budget) -> Bool {
+        func number(_ amount: String) -> Double? { Double(amount.prefix { $0 != " " }) }
+        guard let text = budget.left else { return false }
+        guard let left = number(text), let limit = number(budget.limit) else { return true }
+        return left * 2 <= limit
+    }
 
     /// The rows of ``budgetRows(keeper:)``, and one for each frozen run.
     package func budgetPage(keeper: GrantOnServer?) -> [Statement] {

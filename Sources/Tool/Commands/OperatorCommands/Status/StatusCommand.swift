@@ -57,9 +57,15 @@ struct StatusCommand: ToolCommand {
                 + "signed); for several also same_key and error."))
     var json = false
 
+    /// Members' commands take it. Without it here, the name after it would be refused as an address.
+    @Option(name: .customLong("as"), help: .hidden) var member: String?
+
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
+        guard member == nil else {
+            throw ValidationError("status uses no member's key, so it doesn't take --as. Run: renclave status")
+        }
         guard named.allSatisfy({ GatewayAddress($0) != nil }) else {
             throw ValidationError("An address \(GatewayAddress.rule).")
         }
