@@ -46,6 +46,7 @@ struct ShareDecryptTests {
         let run = await run(request + ["--json"])
         #expect(run.status == .done)
         #expect(run.output == JSONValue.list(of: try quorum.share("bob")).line + "\n")
+        #expect(run.errors.contains("Warning: No verified attestation") && !run.errors.contains("Share set"))
     }
 
     @Test("without --output, the share is printed in hexadecimal, and its details on standard error")

@@ -39,6 +39,12 @@ struct GenesisPage {
         return rows.lines
     }
 
+    /// All that a script's user must still see: that someone else can recover the key.
+    var recoveryLines: [String] {
+        if case .none = record.recoveryKey { return [] }
+        return ["Recovery key: \(recoveryKey)"]
+    }
+
     private func add(_ label: String, _ members: CheckedMembers, to rows: inout LabelledLines) {
         rows.add(label, "\(members.threshold) of \(members.keys.count)")
         for (index, (member, key)) in zip(members.set.members, members.keys).enumerated() {

@@ -136,9 +136,7 @@ package struct KeyGeneratorCommand: ToolCommand {
         var rows = LabelledLines()
         rows.add("Request", output)
         rows.add("Quorum", "\(threshold) of \(memberCount)")
-        for (index, member) in members.all.enumerated() {
-            rows.add(index == 0 ? "Secret keys" : "", member.path)
-        }
+        rows.add("Secret keys", "\(directory), one file for each member")
         let next =
             "renclave boot genesis --request \(output.shellWord) --keys \(directory.shellWord) --insecure-development "
             + "--output ceremony"

@@ -93,7 +93,8 @@ struct ShareDecryptCommand: ToolCommand {
         let pair = try KeyFile.read(key, passphraseFile: passphraseFile, in: session)
         let sealed = try sealedShare(of: pair.publicKey, in: record, session)
         let plain = try sealed.open(with: pair)
-        try give(plain, record.map { GenesisPage($0, evidence).lines } ?? [], session.output)
+        let page = record.map { GenesisPage($0, evidence) }
+        try give(plain, (json ? page?.recoveryLines : page?.lines) ?? [], session.output)
         return .done
     }
 
