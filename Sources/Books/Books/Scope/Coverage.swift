@@ -131,8 +131,10 @@ extension Reconciliation {
             }
             let missing = deposits.count { scope.lacks($0, on: network) }
             guard missing > 0 else { return findings }
-            let fact = "There is no proven \(network.name) address for \(WalletRole.deposit.counted(missing))."
-            findings.append(Finding(.interrupted, "\(fact) Fetch the logs from a gateway, and add --caller FILE."))
+            let sentence =
+                "Can't check \(WalletRole.deposit.counted(missing)) on \(network.name), because only a caller's key "
+                + "can list their addresses. Add --caller FILE with such a key, and fetch the logs from a gateway."
+            findings.append(Finding(.interrupted, sentence))
             return findings
         }
     }

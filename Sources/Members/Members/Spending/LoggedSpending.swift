@@ -158,7 +158,7 @@ package struct LoggedFigures: Sendable {
 extension GrantTerms.Loss {
     /// How much of the limits a member's approval leaves.
     package var sentence: String {
-        if case .none = self { return "The full limits are available, unless another member reports recent payments." }
+        if case .none = self { return "Your approval counts no earlier payments against the limits." }
         return "Already counted against the limits: \(words)."
     }
 

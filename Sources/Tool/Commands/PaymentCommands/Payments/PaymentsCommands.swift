@@ -166,7 +166,7 @@ struct PaymentsConfirmCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         if !yes { session.output.remark(SignerAccessOptions.doubt) }
-        try Confirmation.ask("Have you checked this?", isGiven: yes, in: session)
+        try Confirmation.ask(SignerAccessOptions.question, isGiven: yes, in: session)
         let answer = try await signer.withClient(in: session) { client in
             try await confirm(through: client, accepting: [], in: session)
         }

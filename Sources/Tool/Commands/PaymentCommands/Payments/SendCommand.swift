@@ -314,7 +314,7 @@ struct SendCommand: ToolCommand {
         let isOfJournal = obstacle.needsConfirmation && !obstacle.isOfMissingLog && !obstacle.isOfOutsideAccess
         guard isOfJournal, session.input.isTerminal, !yes else { throw obstacle }
         for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
-        try Confirmation.ask("Have you checked this?", isGiven: false, in: session)
+        try Confirmation.ask(SignerAccessOptions.question, isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)
     }
 

@@ -20,8 +20,10 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "The signer reads the audit log first. Confirm only if no transaction that it has no record of has "
-        + "paid an ID that you might send again."
+        "The signer reads the audit log first. A transaction that the log doesn't explain may have paid one of your "
+        + "IDs, which would be paid twice if you sent it again. Look up each such transaction before you confirm."
+    /// What follows ``doubt``.
+    static let question = "Are you sure that you won't send an ID that such a transaction has paid?"
 
     @OptionGroup var running: SignerURLOptions
 
