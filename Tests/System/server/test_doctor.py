@@ -126,7 +126,7 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
     assert report.points("ok") >= {"ready", "level", "tokens", "audit", "state", "rules", "limits", "grant", "drill"}
     assert (report.points("unchecked"), report.points("failure")) == ({"tpm", "swap"}, set())
     report.says("level", "ok", "can take the key on their own")
-    report.says("tls", "warning", "certificate expires")  # within 30 days
+    report.says("tls", "ok", "valid until")  # for 30 days
     assert [report.checks[name]["reported"] for name in ("level", "tokens", "audit")] == [False, False, True]
     page = user.run("doctor").stdout
     assert "Not checked: tpm, swap." in page

@@ -51,7 +51,8 @@ package struct WebhookTarget: Sendable {
 /// which it has never requested, or fail on them. Only a later event that it accepts tells that from an outage. The
 /// events of deposits count as the signer's own, because they only wake a backend that polls.
 actor EventWebhook {
-    private static let timeLimit = Duration.seconds(15)
+    /// As for the gateway's webhook, so that one backend can serve both.
+    private static let timeLimit = Duration.seconds(20)
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
     /// The position is stored after so many events. A crash repeats them.
     private static let pageSize: Int64 = 32

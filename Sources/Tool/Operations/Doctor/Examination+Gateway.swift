@@ -11,7 +11,8 @@ import TextFormats
 
 /// The points about the way to the gateway, and about its clock.
 extension Examination {
-    private static let certificateDays: Int64 = 30
+    /// As in the alerts and the webhook.
+    private static let certificateDays: Int64 = 14
     /// In milliseconds. Time services stay far below it.
     private static let noticeableSkew: Int64 = 5000
 
