@@ -52,8 +52,9 @@ extension NodeReport.Facts {
         case .stalled(let lag): .failure("\(text(lag)) That's too far to build transactions.", cure: Self.syncCure)
         case .missing:
             .warning(
-                "The node reports no finalized block, so the signer counts confirmations instead.",
-                cure: "Set the signer's --confirmations to a number that is safe on this chain.")
+                "The node reports no finalized block. On a chain that should have one, no payment becomes final "
+                    + "until it does. On others, the signer waits for 12 confirmations.",
+                cure: "Wait for the node to sync, or set the signer's --confirmations to a depth that is safe.")
         }
     }
 
