@@ -62,7 +62,7 @@ struct ServiceCaller {
                 "This machine has a service for \(key.name) of another quorum. Nothing was changed.",
                 hint: "Stop it, and move its files and its journal away. See docs/operating/signer.md.")
         }
-        return kept.hasConfirmed(own.head.hash) ? kept : own
+        return kept.hasConfirmed(own.head.checked.hash) ? kept : own
     }
 
     /// The service stays with its gateway while the profile has that.
