@@ -118,6 +118,15 @@ struct ServiceCaller {
         return rules.names.wallets.filter { wallet in own.contains { $0.covers(wallet) } }.map(\.name)
     }
 
+    /// The signer checks the rest when it starts, but this mistake isn't worth a restart.
+    func requireDepositRule(in rules: SigningRules) throws(CommandFailure) {
+        guard !rules.rules.contains(where: { $0.callers.names.contains(key.name) && !$0.wallets.seedTypes.isEmpty })
+        else { return }
+        throw .failed(
+            "No deposit rule lets \(key.name) sweep a token. Nothing was changed.",
+            hint: "Members can add one with renclave rules add deposits. See docs/guides/deposits.md.")
+    }
+
     /// The proven address of each named wallet. The proofs also bring the profile's quorum file up to date.
     func addresses(of names: [String], in rules: SigningRules, through access: Access) async throws -> [String: String]
     {

@@ -116,6 +116,7 @@ struct ServiceCommand: ToolCommand {
         let gateway = caller.gateway(of: earlier)
         let access = try caller.access(to: gateway, with: earlier, of: files)
         let rules = try await caller.rules(through: access)
+        if options.depositsSince != nil { try caller.requireDepositRule(in: rules) }
         if !caller.link.exists { try await caller.requireNoOpenPayments() }
         let inputs = try ServiceInputs(options, in: session)
         let settings = try inputs.request.applied(to: earlier, of: files, permitted: caller.wallets(in: rules))
