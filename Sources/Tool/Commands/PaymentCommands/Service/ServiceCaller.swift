@@ -4,19 +4,15 @@
 import ArgumentParser
 import CommandKit
 import GatewayAccess
-import Glibc
 import Intent
 import Members
 import Networks
 import Operations
-import PaymentJournal
 import Quorum
 import QuotedText
 import RuleAnalysis
 import Rules
 import Session
-import Signer
-import SignerAPI
 import TextFormats
 
 /// The caller whose profile becomes a service. Use it only with the permissions of the profile's owner.
@@ -127,11 +123,12 @@ struct ServiceCaller {
             hint: "Members can add one with renclave rules add deposits. See docs/guides/deposits.md.")
     }
 
-    /// The proven address of each named wallet. The proofs also bring the profile's quorum file up to date.
-    func addresses(of names: [String], in rules: SigningRules, through access: Access) async throws -> [String: String]
-    {
+    /// The proven addresses of each named wallet. The proofs also bring the profile's quorum file up to date.
+    func addresses(
+        of names: [String], on networks: [Network], in rules: SigningRules, through access: Access
+    ) async throws -> [String: [String]] {
         try await access.options.withClient(in: access.session) { client in
-            var addresses: [String: String] = [:]
+            var addresses: [String: [String]] = [:]
             for name in names {
                 guard let wallet = rules.wallet(named: name) else {
                     let known = wallets(in: rules).joined(separator: ", ")
@@ -139,45 +136,12 @@ struct ServiceCaller {
                         "One of the wallets is no file, and isn't in the rules. Nothing was changed.",
                         hint: "Pass --wallet for each wallet to serve. The rules let this caller use: \(known)")
                 }
-                let network = rules.networks(of: wallet).first ?? .ethereum
-                addresses[name] = try await client.firstAddress(of: wallet, on: network)
+                for network in rules.networks(of: wallet) where networks.contains(network) {
+                    let address = try await client.firstAddress(of: wallet, on: network)
+                    addresses[name, default: []].append(address)
+                }
             }
             return addresses
-        }
-    }
-
-    // MARK: The journal so far
-
-    /// The folder with this user's own journal; nil if it has none.
-    private var journalFolder: String? {
-        JournalOptions.usualFolder(in: session).flatMap { path in
-            let folder = JournalFolder(path: path)
-            return folder.mayHaveFile && !folder.isMoved ? path : nil
-        }
-    }
-
-    /// The service would either forget such a payment, or send one that its sender has given up.
-    func requireNoOpenPayments() async throws {
-        guard let journalFolder else { return }
-        let open = try await JournalLocation.folder(journalFolder).unfinishedPayments()
-        guard !open.isEmpty else { return }
-        let names = open.compactMap(\.handle).prefix(5).map(\.quoted).joined(separator: ", ")
-        throw CommandFailure.failed(
-            "This caller has sent payments without the service that are still open: \(names). Nothing was changed.",
-            hint: "Repeat their renclave send until they finish, or cancel them. To list them: renclave payments")
-    }
-
-    /// A backup of this user's own journal, which has no name on the disk; nil without a journal.
-    func copyOfJournal() throws -> ReadableFile? {
-        guard let journalFolder else { return nil }
-        let path = Directory.path(of: "for-service.sqlite", in: journalFolder)
-        try JournalReader(at: .folder(journalFolder)).backUp(to: path).file.publish(replacing: true)
-        // The path is copied for the call.
-        defer { unsafe unlink(path) }
-        do {
-            return try ReadableFile(path)
-        } catch {
-            throw error.failure(of: "The journal's copy")
         }
     }
 }

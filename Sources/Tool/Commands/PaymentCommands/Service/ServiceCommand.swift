@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Intent
 import Members
+import Networks
 import Operations
 import QuotedText
 import Rules
@@ -49,7 +51,8 @@ struct ServiceCommand: ToolCommand {
         let endpoint: ServiceEndpoint
         let gateway: Invitation
         let quorum: QuorumFile
-        let addresses: [String: String]
+        let addresses: [String: [String]]
+        let journal: EarlierJournal?
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -69,9 +72,8 @@ struct ServiceCommand: ToolCommand {
         for wallet in plan.inputs.wallets { try change.add(wallet: wallet) }
         for (name, bytes) in plan.inputs.headers { try change.add(secret: bytes, named: name) }
         let token = try change.add(plan.settings)
-        if earlier == nil, !ServiceChange.hasJournal(files),
-            let copy = try await owner.acting({ try caller.copyOfJournal() })
-        {
+        if earlier == nil, !ServiceChange.hasJournal(files), let journal = plan.journal {
+            let copy = try await owner.acting { try journal.copy() }
             defer { copy.close() }
             try ServiceChange.start(files, withJournal: copy.descriptor)
             session.output.remark("Note: The service continues with the payments that you have sent so far.")
@@ -117,16 +119,23 @@ struct ServiceCommand: ToolCommand {
         let access = try caller.access(to: gateway, with: earlier, of: files)
         let rules = try await caller.rules(through: access)
         if options.depositsSince != nil { try caller.requireDepositRule(in: rules) }
-        if !caller.link.exists { try await caller.requireNoOpenPayments() }
         let inputs = try ServiceInputs(options, in: session)
         let settings = try inputs.request.applied(to: earlier, of: files, permitted: caller.wallets(in: rules))
         let endpoint = try ServiceEndpoint(checking: settings, in: session)
         let names = settings.wallets.filter { Names.KnownWallet.isName($0) && !MemberFiles.exists(files.path(of: $0)) }
-        let addresses = try await caller.addresses(of: names, in: rules, through: access)
+        let chains = ServiceRequest.nodes(in: settings).map(ServiceRequest.chain(of:))
+        let addresses = try await caller.addresses(
+            of: names, on: chains.map { $0?.network ?? .ethereum }, in: rules, through: access)
+        var journal: EarlierJournal?
+        if !caller.link.exists {
+            let known = names == settings.wallets ? Array(addresses.values.joined()) : nil
+            journal = try await EarlierJournal(on: chains, from: known, in: session)
+            try journal?.requireNoOpenPayments()
+        }
         try await inputs.checkNodes(in: session)
         return Plan(
             settings: settings, inputs: inputs, endpoint: endpoint, gateway: gateway,
-            quorum: try caller.quorumFile(orKept: keptQuorum), addresses: addresses)
+            quorum: try caller.quorumFile(orKept: keptQuorum), addresses: addresses, journal: journal)
     }
 
     /// It shows no secret, because a script's output ends up in logs.
@@ -137,7 +146,8 @@ struct ServiceCommand: ToolCommand {
         var rows = LabelledLines()
         rows.add("Service", "\(files.unit) is ready, and starts with this machine")
         rows.add("Gateway", plan.gateway.address.text)
-        rows.add("Wallets", all: settings.wallets.map { name in plan.addresses[name].map { "\(name) \($0)" } ?? name })
+        rows.add(
+            "Wallets", all: settings.wallets.map { ([$0] + plan.addresses[$0, default: []]).joined(separator: " ") })
         rows.add("Nodes", all: ServiceRequest.nodes(in: settings).map(ServiceInputs.shown))
         let webhook = settings.values(of: "--webhook").last ?? settings[ServiceRequest.webhookVariable]
         rows.add("Webhook", webhook.map(ServiceInputs.shown) ?? "none")
