@@ -95,18 +95,17 @@ extension EVMFamily {
     private func payment(
         _ order: Order<Self>, after earlier: Payment<Self>?, at nonce: Slot, _ quote: EVMQuote, _ book: Book<Self>
     ) throws(SignerError) -> Draft<Self> {
-        let knownOffset = book.offset(for: order, after: earlier, in: nonce)
-        let offset = mayEqualUnknownTransaction(order, at: nonce, book) ? 1 : knownOffset
+        let isInDoubt = mayEqualUnknownTransaction(order, at: nonce, book)
+        let offset = isInDoubt ? 1 : book.offset(for: order, after: earlier, in: nonce)
         var unsigned = priced(order.transfer, at: nonce, offset: offset, quote, book)
         let lowest = lowestPrices(for: order, like: unsigned, at: nonce, quote, book)
         if let lowest, let funds = Funds(at: nonce, quote, book) { unsigned = funds.fitting(unsigned, atLeast: lowest) }
         if order.continues, sentTransactions(in: nonce, book).isEmpty {
             unsigned = fittingFirstPrice(unsigned, of: order, after: earlier, quote)
         }
-        // While approvals cover the exact bytes, these stay the same, unless another ID may have got them since.
+        // While approvals cover the exact bytes, these stay the same.
         if let earlier, earlier.maxFee == nil, earlier.transfer?.written == order.transfer.written,
-            let exact = awaitingApprovals(earlier, for: order, offset: offset), exact.nonce == unsigned.nonce,
-            knownOffset == 0 || exact.gas >= unsigned.gas
+            let exact = awaitingApprovals(earlier, for: order, offset: offset), exact.nonce == unsigned.nonce
         {
             unsigned = exact
         }

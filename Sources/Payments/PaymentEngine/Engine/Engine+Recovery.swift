@@ -118,6 +118,7 @@ extension Engine {
         for other in book.occupants(of: attempt.slot) where other.attempt.id == id && other.key != payment.key {
             book.update(other.key) { $0.forgetSignature(id) }
         }
+        withdrawExactRequests(equalTo: payment, in: attempt.slot)
         guard !payment.attempts.contains(where: { $0.slot == attempt.slot }) else { return }
         let until = (now.hasReached(time) ? time : now).adding(Self.timeForOtherJournal)
         if !now.hasReached(until) { foreignSlots[attempt.slot] = (payment.key, until) }

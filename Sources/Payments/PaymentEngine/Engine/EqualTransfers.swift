@@ -34,6 +34,16 @@ extension Book {
 }
 
 extension Engine {
+    /// Bytes that wait for approvals stay the same, so they must leave the inbox if they may be the imported ones.
+    mutating func withdrawExactRequests(equalTo imported: Payment<Family>, in slot: Slot) {
+        guard imported.isSignedForID else { return }
+        for payment in book.payments(in: slot) where payment.key != imported.key {
+            let waitsWithExactBytes = payment.maxFee == nil && payment.refusal?.request != nil
+            let mayBeEqual = imported.effect == payment.effect || imported.effect.isEmpty
+            if waitsWithExactBytes, mayBeEqual { withdrawRequests(of: payment.key) }
+        }
+    }
+
     /// Such bytes are mined at most once, and then pay the ID that the enclave has signed them for. So they can't pay
     /// the ID that has only requested them, whatever the gateway has kept.
     mutating func dropRequests(forBytesOf imported: [RecoveredPayment<Family>]) {

@@ -67,6 +67,7 @@ struct SecondJournalTests {
         try #require(try signer.lastRequested() == other.lastRequested())
         try signer.importForeign(theirs, nonce: 0)
         try await signer.wait(seconds: 20)
+        #expect(try signer.payment("ours").inboxRequest == nil)
         signer.gateway.objections = [:]
         #expect(try await signer.pay("ours") != theirs)
     }
