@@ -43,6 +43,16 @@ def test_a_new_journal_refuses_the_old_terms_of_a_correction_and_an_id_from_anot
     assert payer.order("elsewhere")["reason"] == "id_conflict" and len(payer.gateway.signed) == 1
 
 
+def test_a_row_is_held_although_its_signer_learns_of_the_lists_hold_only_as_it_asks_for_the_signature(payer, folder):
+    payer.start().order("first")
+    first = payer.signer
+    payer.state = folder / "second"
+    assert payer.start().order("held", list="May", require_approvals=True)["reason"] == "approval_required"
+    payer.signer = first
+    assert payer.order("later", "0.1 ETH", list="May")["reason"] == "approval_required"
+    assert len(payer.gateway.signed) == 1
+
+
 @pytest.mark.both_stores
 def test_a_cancellation_of_an_earlier_release_is_logged_after_the_upgrade(payer, folder, postgres, database):
     payer.start().order("earlier", "2 ETH")

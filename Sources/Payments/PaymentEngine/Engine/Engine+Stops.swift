@@ -80,7 +80,8 @@ extension Engine {
 
     /// For IDs that the signer hadn't received. The journal has their wishes already.
     mutating func logWithoutPayment(_ stops: [PaymentStop], _ decisions: [LoggedDecision<Family>], from call: CallID) {
-        take(decisions)
+        // This journal's own marks must not hold the rows that it had accepted before.
+        take(decisions.filter { !$0.id.hasPrefix(ListMark.prefix) })
         enqueue(.logStops(then: .success(.recorded)), from: call)
         jobs[jobs.count - 1].stopsWithoutPayment = stops
     }
@@ -230,12 +231,31 @@ extension Engine {
         }
         for number in Array(jobsInScreening.keys) { _ = jobsInScreening[number]?.receive(reviews) }
         if hasNews { importCount += 1 }
+        holdLists(markedBy: Set(reviews.keys.filter { $0.hasPrefix(ListMark.prefix) }))
         for decision in decisions {
             if let earlier = decision.earlier { book.adopt(earlier) }
             guard let payment = book.payment(withID: decision.earlier?.id ?? decision.id) else { continue }
             apply(stopsOf: decision.review, to: payment)
             apply(requestsOf: decision.review, to: payment.key)
         }
+    }
+
+    /// The journal can't tell which of its rows have come after another journal's hold, so all unsigned ones count.
+    private mutating func holdLists(markedBy marks: Set<String>) {
+        guard !marks.isEmpty else { return }
+        let caller = settings.caller
+        let isHeld = { (list: String) in marks.contains(ListMark.id(ofList: list, caller: caller)) }
+        var hasNews = false
+        for place in jobs.indices {
+            if jobs[place].hold(ifInList: isHeld) { hasNews = true }
+        }
+        for number in Array(jobsInScreening.keys) { _ = jobsInScreening[number]?.hold(ifInList: isHeld) }
+        for payment in book.payments.values where payment.caller == caller && payment.firstTransaction == nil {
+            guard case .waiting = payment.phase, let list = payment.summary.list, isHeld(list) else { continue }
+            book.update(payment.key) { $0.review.hold() }
+            hasNews = true
+        }
+        if hasNews { importCount += 1 }
     }
 
     /// Also for the signatures of other addresses.

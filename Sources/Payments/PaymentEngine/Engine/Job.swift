@@ -202,6 +202,17 @@ struct Job<Family: ChainFamily>: Sendable {
 
     mutating func add(doubt: String) { changeOrder { $0.review.doubt = doubt } }
 
+    /// - Returns: whether its order is in one of these lists.
+    mutating func hold(ifInList isHeld: (String) -> Bool) -> Bool {
+        var isInList = false
+        changeOrder { order in
+            guard let list = order.summary.list, isHeld(list) else { return }
+            isInList = true
+            order.review.requiresApprovals = true
+        }
+        return isInList
+    }
+
     /// - Parameter reviews: what the audit log has shown, by ID.
     /// - Returns: whether that is news for its order.
     mutating func receive(_ reviews: [String: Review]) -> Bool {

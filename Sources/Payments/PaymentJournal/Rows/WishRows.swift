@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
-import PaymentEngine
+package import PaymentEngine
 import SignerAPI
 
 // The stops that no payment has: cancellations of IDs that haven't arrived, and the marks of held lists. The table
@@ -48,6 +48,16 @@ extension Records {
             }
             if page.count < Self.wishPageSize { return wishes }
         }
+    }
+
+    /// Whether a stop in the audit log is no news: a mark that the journal has, or one of its own wishes. Reading a
+    /// wish back must not settle it, because another part of the log may be missing.
+    package func hasWithoutPayment(_ stop: StoredStop, of id: String) throws -> Bool {
+        let isMark = stop.kind == .hold && id.hasPrefix(ListMark.prefix)
+        guard isMark || stop.kind == .cancelTerms else { return false }
+        let reviews: [Review] = try database.run(Self.query(ofReviews: PaymentID(id))).map { try $0["review"] }
+        let same = reviews.flatMap { $0.stops }.filter { $0.kind == stop.kind && $0.terms == stop.terms }
+        return same.contains { isMark || $0.status == .wished }
     }
 
     /// The IDs of all marks of held lists.

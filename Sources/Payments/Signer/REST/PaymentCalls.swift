@@ -21,8 +21,6 @@ struct PaymentCalls: PaymentService {
     /// A list counts as held only once a held payment is accepted, so a hold that no rule can serve holds nothing.
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
         payments.monitor.activity.record()
-        // Only the audit log may know that the list is held.
-        if order.terms.list != nil { _ = await payments.readings.firstReport(in: payments.journal.term) }
         let report = try await terms.submit(order)
         let payment = report.reported
         if order.terms.requiresApprovals, payment.requiresApprovals, payment.isOpen {

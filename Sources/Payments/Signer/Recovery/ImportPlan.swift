@@ -119,7 +119,7 @@ extension Records {
         let id = request.id
         if known.isPaid(id) { return true }
         if request.kind == RecoveredRequest.signatureKind { return try known.isSigned(id) || hasSigned(PaymentID(id)) }
-        if let stop = try StoredStop(request) { return known.has(stop, for: id) }
+        if let stop = try StoredStop(request) { return try known.has(stop, for: id) || hasWithoutPayment(stop, of: id) }
         return request.rejectedBy == nil ? known.wasInInbox(id) : known.hasRejection(ofNote: request.note, for: id)
     }
 

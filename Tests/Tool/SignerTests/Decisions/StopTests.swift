@@ -5,6 +5,7 @@ import Contract
 import Testing
 
 @testable import PaymentEngine
+@testable import PaymentJournal
 @testable import SignerAPI
 
 @Suite("A cancellation, a correction or a rejection")
@@ -72,6 +73,19 @@ struct StopTests {
         #expect(try signer.heldBroadcasts.count == 1 && signer.payment("invoice").isCancelling)
         try await signer.releaseBroadcasts()
         #expect(try await signer.settle() == [1] && signer.states["invoice"]?.contains(.cancelled) == false)
+    }
+
+    @Test("the journal keeps a row's cancellation as a wish until it's settled, even if the log already shows it")
+    func wishWithoutPayment() throws {
+        let database = try SQLiteDatabase(nil)
+        try JournalSchema.create(in: database)
+        let records = Records(database: database)
+        let logged = StoredStop(.cancelTerms, of: [1], status: .logged)
+        let wishes = [PaymentStop(.cancelTerms, of: "row", terms: logged.terms)]
+        try records.add(wishes: wishes, of: "payer")
+        #expect(try records.wishes(of: "payer") == wishes && records.hasWithoutPayment(logged, of: "row"))
+        try records.settle(wishes: wishes, of: "payer")
+        #expect(try records.wishes(of: "payer").isEmpty && !records.hasWithoutPayment(logged, of: "row"))
     }
 
     @Test("the marks of a held list never change, because the audit log keeps them")
