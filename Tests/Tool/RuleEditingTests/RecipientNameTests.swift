@@ -41,7 +41,7 @@ struct RecipientNameTests {
 
     @Test("a new recipient stays out of a rule that holds its recipients for approval")
     func held() throws {
-        let terms = #""chain": "ethereum", "chain_ids": [8453], "max_value": "0.5 ETH""#
+        let terms = #""chain": "ethereum", "chain_ids": [8453], "max_value": "0.5 ETH", "max_fee": "0.01 ETH""#
         try file.write([#"\#(terms), "to": ["\#(acme)"], "approvals": 2"#, terms])
         for (name, digit) in [("Ann", "7"), ("Ben", "8")] {
             let rules = try add(name, "0x" + String(repeating: digit, count: 40)).rules
