@@ -15,6 +15,7 @@ from machine import processor
 
 QEMU = ROOT / ".build/machine/qemu-system-x86_64"
 HOST, PORT = "vault1.example.com", 3000
+RELAY = "10.0.2.100"  # in the guest's network
 PATIENCE = 1200  # seconds, under emulation
 LONGEST_SILENCE = 3 * PATIENCE  # of a command; Compose builds the images of a profile without any output
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
@@ -53,6 +54,7 @@ class Guest:
         self.disk = (folder if is_copy else system) / "disk"
         self._processes: list[subprocess.Popen] = []
         self._devices: list[str] = []
+        self._relays = [8001, 8002]  # the ports that `admit` hasn't used
         if is_copy:
             run("cp", "--sparse=always", system / "disk", self.disk)
 
@@ -64,9 +66,18 @@ class Guest:
         run("debugfs", "-w", "-f", self.folder / "steps", self.disk)
 
     def add_network(self) -> None:
-        """It still reaches nothing, but its gateway's port is on loopback."""
-        self._devices += ["-netdev", f"user,id=net,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:{PORT}-:{PORT}",
+        """It reaches only the servers that are passed to `admit`, and its gateway's port is on loopback."""
+        relays = "".join(f",guestfwd=tcp:{RELAY}:{port}-cmd:/bin/bash {self.folder}/relay-{port}"
+                         for port in self._relays)
+        self._devices += ["-netdev", f"user,id=net,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:{PORT}-:{PORT}{relays}",
                           "-device", "virtio-net-pci,netdev=net,romfile="]
+
+    def admit(self, port: int) -> str:
+        """Return the URL under which it reaches an HTTP server on loopback. QEMU runs a script for each connection."""
+        relay = self._relays.pop()
+        (self.folder / f"relay-{relay}").write_text(
+            f"exec 3<>/dev/tcp/127.0.0.1/{port}\ncat <&3 &\ncat <&0 >&3 &\nwait -n\nkill $(jobs -p) 2>/dev/null\n")
+        return f"http://{RELAY}:{relay}"
 
     def add_devices(self, *options: str) -> None:
         self._devices += options

@@ -5,13 +5,17 @@
 They share no folder. They have a call, in which each says the words and addresses on their own screen.
 """
 
+import collections.abc
+import contextlib
+import json
 import re
 import shutil
-import subprocess
 
+from http_double import JSONServer
 from instances import ROOT
 from terminal import HIDDEN
 
+MOST_COMMANDS = 17  # from a fresh server to a payment, counted for each person who types one
 QUESTION = "Type yes to confirm: "
 COMPARED = r"(?:[a-z]{3,8} ){7}[a-z]{3,8}|0x[0-9a-fA-F]{40}"
 # What a person reads to the others from their own screen.
@@ -21,9 +25,22 @@ ASKED = re.compile(rf"(?:^Words +|^    |NEW TO YOU: |with the words: |^  (?:Call
                    re.MULTILINE)
 
 
+class Backend(JSONServer):
+    """It receives the signer's events."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.types: list[str] = []
+
+    def answer(self, _method, _path, _headers, body):
+        self.types.append(json.loads(body)["type"])
+        return 200, b""
+
+
 class Call:
     def __init__(self):
         self.heard, self.comparisons = set(), 0
+        self.urls: dict[str, str] = {}  # by a word in the question
 
     def listen(self, screen):
         self.heard |= set(SAID.findall(screen))
@@ -31,7 +48,8 @@ class Call:
     def answer(self, name, text):
         """What this person types after a text, or None. They confirm only what they have heard in the call."""
         if text.endswith(HIDDEN):
-            return f"the long passphrase of {name}"
+            question = text.splitlines()[-1]
+            return next((url for word, url in self.urls.items() if word in question), f"the long passphrase of {name}")
         if not text.endswith(QUESTION):
             return None
         # The author of a change is the first to see its words.
@@ -61,20 +79,12 @@ class Readers:
         """Run a line at that person's terminal, as `terminal.converse` does."""
         raise NotImplementedError
 
-    def environment(self, name):
-        """That of a person who isn't the administrator."""
-        raise NotImplementedError
-
-    def pay_first_invoice(self, node):
-        """A plain process takes the place of the signer's service, and ends afterwards."""
-        command = ["renclave", "signer", "hot", "--node", node.url, "--listen", "127.0.0.1:0"]
-        with subprocess.Popen(command, env=self.environment("payouts"), cwd=self.home("payouts"),
-                              stdout=subprocess.PIPE, text=True) as signer:
-            try:
-                self.placeholders["=SIGNER"] = f"={signer.stdout.readline().strip()}"
-                assert '"INV-0001" was mined' in self.follow("renclave send")
-            finally:
-                signer.terminate()
+    @contextlib.contextmanager
+    def aside(self) -> collections.abc.Iterator[None]:
+        """What people type meanwhile is no part of the manual's task."""
+        commands, screens = list(self.commands), self.screens
+        yield
+        self.commands, self.screens = commands, screens
 
     def fetch(self, file, folder):
         """Copy a file from the administrator's directory."""

@@ -3,9 +3,11 @@
 """The life of a server, with the commands of docs/start/production.md as they stand there. "make test-server" runs it.
 
 The administrator adds --auto-unlock, which only a test with a TPM can take through power cuts.
+The guest is also the program's machine. The caller answers the questions of step 3 outside it, and then moves there.
 The TPM stays locked for 1000 seconds. RENCLAVE_SKIP_TPM_WAIT=1 leaves that wait out.
 """
 
+import base64
 import concurrent.futures
 import itertools
 import json
@@ -14,20 +16,21 @@ import re
 import shlex
 import shutil
 import ssl
+import tarfile
 import threading
 import time
 
 import pytest
 from base_chain import BASE, NORTHWIND, USDC, base_node
 from calls import payment
-from debian_guest import PATIENCE, PORT, Guest, fresh_system, leave_network, run
+from debian_guest import HOST, PATIENCE, PORT, Guest, fresh_system, leave_network, run
 from eth_account import Account
 from evm import DOLLAR
 from imported_keys import SECRET
 from instances import ROOT, ask, find_executables, wait_until
 from members import authorization
 from payer import call_data
-from readers import ASKED, QUESTION, Readers
+from readers import ASKED, MOST_COMMANDS, QUESTION, Backend, Readers
 from terminal import converse
 
 MEMBERS = "alice", "bob", "carol"
@@ -64,6 +67,7 @@ class Company(Readers):
         super().__init__(
             folder, ["start/production", "operating/archiving", "operating/server-recovery", "operating/upgrade"])
         self.guest, self._began = guest, time.monotonic()
+        self.urls: list[str] | None = None  # for the service, once the caller is in the guest
         self.placeholders["vault1.example.com --member"] = "vault1.example.com --auto-unlock --member"
 
     def say(self, line):
@@ -79,7 +83,30 @@ class Company(Readers):
     def environment(self, name):
         return {"HOME": str(self.home(name)), "PATH": f"{self._tools}:/usr/bin:/bin"}
 
+    def move_caller(self, *urls: str) -> None:
+        with tarfile.open(self.folder / "payouts.tar.gz", "w:gz") as archive:
+            archive.add(self.home("payouts") / ".local", ".local")
+        self.guest.receive(self.folder / "payouts.tar.gz")
+        self.guest.type(f"""sudo useradd --create-home payouts
+            sudo -u payouts tar -xzC /home/payouts <payouts.tar.gz
+            echo 'payouts ALL=(ALL) NOPASSWD: ALL' | sudo tee /etc/sudoers.d/payouts
+            echo 127.0.0.1 {HOST} | sudo tee --append /etc/hosts""")
+        self.urls = list(urls)
+
+    def converse_as_caller(self, command: str) -> tuple[int, str]:
+        if "renclave send" in command:
+            command = AT_TERMINAL % (shlex.quote(command), shlex.quote(QUESTION))
+        elif "--webhook" in command:
+            command += " <<END\n{}\nEND".format("\n".join(self.urls or []))
+        self.guest.type("base64 -d | sudo -u payouts tee /home/payouts/typed >/dev/null",
+                        base64.b64encode(command.encode()).decode())
+        shown = self.guest.type('sudo --login -u payouts bash -e typed && echo "@0" || echo "@$?"')
+        shown, _, code = shown.replace("\r", "").rpartition("@")
+        return int(code), shown
+
     def converse(self, name, command, answer):
+        if name == "payouts" and self.urls:
+            return self.converse_as_caller(command)
         if name != "administrator":
             return converse(["bash", "-ec", command], self.environment(name), self.home(name), answer)
         if "ceremony start" in command:
@@ -153,7 +180,7 @@ def guest(folder):
         guest.cut_power()
 
 
-def reach_first_payment(readers, node):
+def reach_first_payment(readers, node, backend):
     readers.download("first")
     shown = readers.follow("server init")
     assert "Anyone with root access to an approved machine can take the key on their own" in shown
@@ -171,10 +198,34 @@ def reach_first_payment(readers, node):
     readers.type("carol", "renclave status --words")
     for words in "wallet import", "rules new", "inbox approve":
         readers.follow(words)
-    readers.pay_first_invoice(node)
-    assert len(readers.commands) <= 20 and len(readers.files) == 4
+    readers.move_caller(*(f"{readers.guest.admit(server.server_port)}/?key=API-KEY" for server in (node, backend)))
+    assert readers.next_step("payouts") == "sudo renclave service --node base"
+    assert '"INV-0001" was mined' in readers.follow("renclave service")
+    assert len(readers.commands) <= MOST_COMMANDS and len(readers.files) == 4
+    wait_until("the backend hears of the payment", lambda: "payment.mined" in backend.types, 1, PATIENCE)
     assert "17500 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
-    readers.say("with only their invitations, they have paid 2,500 USDC from an imported key under a daily limit")
+    readers.say(f"with only their invitations and {len(readers.commands)} commands, their service has paid 2,500 USDC "
+                "from an imported key under a daily limit")
+
+
+def change_service(readers: Company, guest: Guest) -> None:
+    """Then it's removed, because the rest of the test chooses the nonces."""
+    unit = "renclave-signer@payouts"
+    url = guest.type("sudo cat /home/payouts/.local/share/renclave/treasury/signer.url")
+    public = guest.type(f"""systemctl is-enabled {unit}; systemctl show {unit}; systemctl cat {unit}
+        sudo journalctl --no-pager; cat /proc/[0-9]*/cmdline 2>/dev/null || true
+        grep -rs '' /etc/renclave-signer /run/renclave-signer /run/credentials || true""")
+    assert "API-KEY" not in public + readers.screens and url.split("/")[-2] not in public + readers.screens
+    assert guest.type("sudo find /home/payouts ! -user payouts") == ""
+    refused = readers.type("payouts", "sudo renclave service --listen 192.0.2.1:8550", code=1)  # not its address
+    assert "cannot listen" in refused and "its earlier settings" in refused
+    changed = readers.type("payouts", "sudo renclave service --max-fee '0.02 ETH' --without webhook")
+    assert "--max-fee '0.02 ETH'" in changed and re.search("Deposits +not watched", changed)
+    assert "mined" in readers.type("payouts", "renclave payments show INV-0001")
+    assert url == guest.type("sudo cat /home/payouts/.local/share/renclave/treasury/signer.url")
+    guest.type(f"""sudo systemctl disable --now {unit}
+        sudo rm -r /etc/renclave-signer /var/lib/renclave-signer /var/lib/private/renclave-signer""")
+    readers.say("the service shows no secret, survives a change that it can't start with, and accepts another")
 
 
 def ask_doctor(readers, guest):
@@ -295,8 +346,9 @@ def replace_machine(readers, guest, program, key_check):
 
 def test_a_fresh_debian_becomes_a_server_that_outlives_power_cuts_and_an_upgrade(folder, guest, monkeypatch):
     readers = Company(folder, guest)
-    with base_node(monkeypatch) as node:
-        reach_first_payment(readers, node)
+    with base_node(monkeypatch) as node, Backend().running() as backend:
+        reach_first_payment(readers, node, backend)
+        change_service(readers, guest)
     ask_doctor(readers, guest)
     follow_renewal(readers, guest)
     program = Program(folder / "payouts")

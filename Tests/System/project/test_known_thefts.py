@@ -70,7 +70,8 @@ def production(victim):
     """It has the production guide's imported key and rules. Without invitations, the wallet comes from a file."""
     victim.adopt(f"umask 077; echo {WRITTEN['ethereum']} >key\n"
                  "renclave wallet import hot.wallet --key-file key --chain ethereum\n"
-                 + rules_commands("start/production").replace("--wallet hot", "--wallet hot.wallet"))
+                 + rules_commands("start/production").replace("--wallet hot", "--wallet hot.wallet")
+                 .removesuffix("--propose"))
     victim.wallet = victim.members.caller(victim.instance, wallet_name="hot")
     return victim
 

@@ -9,16 +9,17 @@ import subprocess
 
 import pytest
 from base_chain import NORTHWIND, USDC, base_node
+from caller_machine import USER, CallerMachine
 from eth_account import Account
 from eth_account.hdaccount import Mnemonic
 from evm import DOLLAR
 from http_double import JSONServer
 from imported_keys import SECRET
 from installation import ROOT_ENVIRONMENT, Installation
-from instances import MEMBER_ENVIRONMENT, another_build, ask, find_executables, free_port, wait_until
+from instances import MEMBER_ENVIRONMENT, another_build, ask, find_executables, wait_until
 from needs import find_tool, lacks_tool
 from payer import call_data
-from readers import Readers
+from readers import MOST_COMMANDS, Backend, Readers
 from terminal import converse
 
 MEMBERS = "alice", "bob", "carol"
@@ -54,6 +55,9 @@ class Company(Readers):
         self.server.write("opt/bin/apt", "#!/bin/sh", 0o755)
         self.placeholders["vault1.example.com"] = f"127.0.0.1:{self.server.port} --no-tpm"
         self.policy = self.release(self.server.enclave)
+        self.machine = CallerMachine(folder)
+        stack.callback(self.machine.run, "systemctl stop")
+        self.placeholders["--node base --webhook"] = f"--node base --webhook --listen 127.0.0.1:{self.machine.port}"
 
     def release(self, enclave):
         """The measurements that come with the tool of a release."""
@@ -65,15 +69,17 @@ class Company(Readers):
         return path
 
     def home(self, name):
-        return self.server.home if name == "administrator" else super().home(name)
-
-    def environment(self, name):
-        return MEMBER_ENVIRONMENT | {"HOME": str(self.home(name)), "PATH": f"{find_executables()}:/usr/bin",
-                                     "RENCLAVE_SERVER_POLICY": str(self.policy)}
+        machine = {"administrator": self.server, "payouts": self.machine}.get(name)
+        return machine.home if machine else super().home(name)
 
     def converse(self, name, command, answer):
+        if name == "payouts":
+            self.machine.write("opt/policy.json", self.policy.read_text())
+            return converse(*self.machine.typed(command), self.folder, answer)
         if name != "administrator":
-            return converse(["bash", "-ec", command], self.environment(name), self.home(name), answer)
+            environment = MEMBER_ENVIRONMENT | {"HOME": str(self.home(name)), "PATH": f"{find_executables()}:/usr/bin",
+                                                "RENCLAVE_SERVER_POLICY": str(self.policy)}
+            return converse(["bash", "-ec", command], environment, self.home(name), answer)
         self.server.write("opt/policy.json", self.policy.read_text())
         environment = ROOT_ENVIRONMENT | {"RENCLAVE_SERVER_POLICY": "/opt/policy.json"}
         # The services must not keep the terminal open, or end with it.
@@ -130,50 +136,66 @@ def pay_first_invoice(company, node):
     company.follow("rules new")
     company.expect("alice", None, "bob, carol to approve the rules")
     company.follow("inbox approve")
-    company.pay_first_invoice(node)
+    company.expect("payouts", "sudo renclave service --node base")
+    with company.aside():
+        leave_payment_open(company, node)
+    assert '"INV-0001" was mined' in company.follow("renclave service")
     assert "Nothing to do" in company.status("carol")
     assert "Nothing to do" in company.status("payouts")
     assert not [*company.folder.glob("alice/**/*.pem")], "the caller's secret key never leaves its machine"
 
 
 def leave_payment_open(company, node):
-    """The caller's status reminds them of it, with hints that lead to its cancellation."""
+    """The caller's status reminds them of it, with hints that lead to its cancellation. No service starts before."""
     access = f"--node {node.url} --wallet hot"
-    company.type("payouts", f"renclave send 30000 USDC --to Northwind --id BIG --yes --timeout 0 {access}", code=1)
+    company.type("payouts", f"renclave send 30000 USDC --to Northwind --id BIG --timeout 0 {access}", code=1)
     company.expect("payouts", "renclave payments show BIG")
     shown = company.type("payouts", "renclave payments show BIG")
     assert "is on hold" in shown and "renclave payments cancel --node URL --wallet WALLET BIG" in shown
+    assert 'still open: "BIG"' in company.type("payouts", "sudo renclave service --node base", code=1)
     company.type("payouts", f"renclave payments cancel {access} BIG --yes")
     assert company.next_step("payouts") is None
 
 
+def change_service(company, node, backend):
+    """It has the caller's only journal, and no failed change touches its settings."""
+    machine, before = company.machine, company.machine.settings()
+    wait_until("the backend hears of the payment", lambda: "payment.mined" in backend.types)
+    assert "cancelled" in company.type("payouts", "renclave payments show BIG")
+    second = f"renclave send 2500 USDC --to Northwind --id INV-0001 --yes --node {node.url} --wallet hot"
+    assert "runs as a service" in company.type("payouts", second, code=1)
+    assert {path.lstat().st_uid for path in machine.home.rglob("*")} == {USER}
+    assert "API-KEY" not in machine.run("cat /proc/$(</run/signer)/cmdline /run/signer.log")
+    # No machine has that address, so only the signer's start fails.
+    for options, words in [("--node ethereum", "failed a check"), ("--deposits-since 2027-01-01", "No deposit rule"),
+                           ("--listen 192.0.2.1:1", "cannot listen")]:
+        assert words in company.type("payouts", f"sudo renclave service {options}", code=1)
+        assert machine.settings() == before
+    company.type("payouts", "sudo renclave service --max-fee '0.02 ETH'")
+    assert [path.name for path, text in machine.settings().items() if text != before[path]] == ["payouts.conf"]
+
+
 class Signer:
-    """It runs from before the first change until after the last."""
+    """The service, which runs from before the first change until after the last."""
 
-    def __init__(self, company, node, stack):
-        self._port, self._count = free_port(), 1
-        command = ["renclave", "signer", "hot", "--node", node.url, "--no-token", "--listen", f"127.0.0.1:{self._port}"]
-        process = stack.enter_context(subprocess.Popen(
-            command, env=company.environment("payouts"), cwd=company.home("payouts"), stdout=subprocess.PIPE))
-        stack.callback(process.terminate)
-        self._process = process
-        assert process.stdout.readline()
+    def __init__(self, company):
+        url, = company.machine.home.glob(".local/**/signer.url")
+        self._port, self._token, self._count = company.machine.port, url.read_text().split("/")[-2], 1
 
-    def stop(self):
-        self._process.terminate()
-        self._process.wait()
+    def ask(self, method, path, body=None):
+        return ask(self._port, method, f"/{self._token}{path}", body)
 
     def pay(self):
         self._count += 1
         identifier = f"INV-000{self._count}"
         body = json.dumps({"id": identifier, "to": "Northwind", "amount": "100 USDC"}).encode()
-        status, _, answer = ask(self._port, "POST", "/payments", body)
+        status, _, answer = self.ask("POST", "/payments", body)
         assert status == 200, answer
-        wait_until("it is mined", lambda: b'"mined"' in ask(self._port, "GET", f"/payments/{identifier}")[2])
+        wait_until("it is mined", lambda: b'"mined"' in self.ask("GET", f"/payments/{identifier}")[2])
 
     def proves_address(self):
         body = json.dumps({"wallet_name": "hot", "chain": "ethereum"}).encode()
-        return ask(self._port, "POST", "/derive-address", body)[0] == 200
+        return self.ask("POST", "/derive-address", body)[0] == 200
 
 
 def replace_member(company, signer, chat):
@@ -230,10 +252,14 @@ def company(folder, stack):
 
 def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few_commands(company, stack, monkeypatch):
     node, chat = stack.enter_context(base_node(monkeypatch)), stack.enter_context(Chat().running())
+    backend = stack.enter_context(Backend().running())
+    company.call.urls = {"node": f"{node.url}/?key=API-KEY", "webhook": f"{backend.url}/API-KEY"}
     create_key(company)
     pay_first_invoice(company, node)
     assert company.call.comparisons == 3 + 3 * 2 + 1 + 2 * 3, "members, machine and key, the quorum, caller and wallet"
-    company.end_task(20, [*MEMBERS, "payouts"])
+    assert "API-KEY" not in company.screens
+    company.end_task(MOST_COMMANDS, [*MEMBERS, "payouts"])
+    change_service(company, node, backend)
 
     company.server.run(f"echo {chat.url} | renclave server webhook")
     assert re.search("drill +ok", company.server.run("renclave doctor --quorum treasury.quorum"))
@@ -241,7 +267,7 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
     company.type("alice", "renclave rules get --force && renclave key generate erin --no-passphrase && "
                           "renclave rules add approver erin && renclave rules propose")
     company.type("carol", "renclave inbox approve ID")
-    signer = Signer(company, node, stack)
+    signer = Signer(company)
     company.begin_task()
     replace_member(company, signer, chat)
     company.end_task(11, ["dave"])
@@ -253,7 +279,10 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
 
     upgrade(company, signer, chat)
     company.end_task(4, [])
-    signer.stop()
-    leave_payment_open(company, node)
+    company.type("payouts", "sudo renclave service")
+    kept, = company.machine.home.glob(".local/share/**/*.quorum")
+    assert kept.read_bytes() == (company.machine.folder / "etc/renclave-signer/payouts.quorum").read_bytes()
+    company.machine.run("systemctl stop")
+    assert "Check your signer" in company.status("payouts")
     with node.lock:
         assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 2800 * DOLLAR
