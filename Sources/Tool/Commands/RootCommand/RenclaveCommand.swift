@@ -50,8 +50,8 @@ package struct RenclaveCommand: ShortHelpCommand {
 /// The tool as its main help page shows it. It never parses a command line.
 private struct EverydayCommands: ParsableCommand {
     private static let names: Set<String?> = [
-        "send", "payments", "balance", "deposits", "wallet", "signer", "service", "sandbox", "demo", "inbox", "console",
-        "freeze", "unfreeze", "rules", "budget", "join", "unlock", "status", "doctor", "audit", "server",
+        "send", "payments", "balance", "deposits", "wallet", "signer", "sandbox", "demo", "inbox", "console", "freeze",
+        "unfreeze", "rules", "budget", "join", "unlock", "status", "doctor", "audit", "server",
     ]
 
     static var configuration: CommandConfiguration {
