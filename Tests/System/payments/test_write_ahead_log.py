@@ -130,7 +130,7 @@ def test_a_log_that_a_reader_kept_from_being_emptied_still_tells_its_file_from_a
     payer.pay("third", 3)
     payer.time.idle()
     with contextlib.closing(sqlite3.connect(payer.journal)) as reader:
-        for _ in range(2):
+        for _ in range(1 if is_reader_gone else 2):
             reader.rollback()
             reader.execute("BEGIN")
             reader.execute("SELECT count(*) FROM payments").fetchall()
@@ -166,3 +166,12 @@ def test_a_killed_signers_folder_of_version_40_opens_whole(payer):
     payer.pay("third", 3)
     payer.stop()
     assert is_single_file(payer) and listed(payer) == ["first", "second", "third"]
+
+
+def test_a_folder_of_version_44_opens_with_a_later_mark_of_its_log_and_with_its_held_list(payer):
+    shutil.copytree(ROOT / "Tests/Vectors/files/44/signer", payer.state)
+    assert b"second" not in payer.journal.read_bytes() and listed(payer) == ["first", "second"]
+    rows = [{"id": "row 1"}, {"id": "row 2", "list": "May"}, {"id": "row 3", "list": "June"}]
+    checked = payer.start().signer.ask("payments/check", {"payments": [
+        row | {"to": "Ann", "amount": "0.5 ETH"} for row in rows]})[1]["payments"]
+    assert [row.get("list_held", False) for row in checked] == [True, True, False]
