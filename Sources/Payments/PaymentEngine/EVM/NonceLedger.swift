@@ -189,11 +189,10 @@ extension EVMFamily {
 
     /// A reorg can free a suspect nonce together with lower ones that only the audit log has. The suspect then gets no
     /// receipt until those are signed again. But that also lets the transaction in the suspect nonce be mined again. So
-    /// the audit log must account for that nonce, which is all that ``compare`` asks of a nonce that isn't suspect. A
-    /// whole log does so also if it has only the signer's own transaction there, which a forwarder has then repeated.
-    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>, hasWholeLog: Bool) -> Bool {
+    /// the audit log must account for that nonce, which is all that ``compare`` asks of a nonce that isn't suspect.
+    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool {
         guard stored.discrepancy == nil, !hasUnknownInPool, let lowestSuspect = stored.suspects.min(),
-            hasWholeLog || stored.suspects.allSatisfy({ isLogged($0, in: book) }),
+            stored.suspects.allSatisfy({ isLogged($0, in: book) }),
             case .only(let nonce) = payment.permittedSlots, nonce < lowestSuspect
         else { return false }
         return payment.attempts.contains { $0.slot == nonce && $0.id != nil }

@@ -75,9 +75,7 @@ package protocol ChainFamily: ChainTypes {
     /// For people; nil if the journal or the audit log explains every lower slot.
     func unexplainedSlot(below count: Int64, in book: Book<Self>) -> String?
     /// Whether the payment may be signed again although the journal may not know every ID that was paid.
-    ///
-    /// - Parameter hasWholeLog: whether a reading has just missed nothing.
-    func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>, hasWholeLog: Bool) -> Bool
+    func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool
     /// Throws unless the quote shows that no transaction has taken the slot, so far.
     func requireUnused(_ slot: Slot, by quote: Quote, in book: Book<Self>) throws(SignerError)
     /// Takes note that the book has new attempts from the audit log, and of the slots that the log accounts for.

@@ -159,10 +159,7 @@ extension Engine {
     }
 
     private func requireMatchingChain(for order: ClassifiedOrder<Family>) throws(SignerError) {
-        // An unknown nonce makes the job read the log, and only then repeat this step.
-        let hasWholeLog = job.readingCount > 0 && standing.hasWholeLog
-        let isExempt =
-            activePayment.map { family.precedesUnknownTransactions($0, in: book, hasWholeLog: hasWholeLog) } ?? false
+        let isExempt = activePayment.map { family.precedesUnknownTransactions($0, in: book) } ?? false
         try family.requireMatchingChain(forID: order.variant.hasID && !isExempt && needsExplainedNonces)
     }
 

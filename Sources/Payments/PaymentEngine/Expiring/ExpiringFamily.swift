@@ -283,9 +283,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func unexplainedSlot(below count: Int64, in book: Book<Self>) -> String? { nil }
 
-    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>, hasWholeLog: Bool) -> Bool {
-        false
-    }
+    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool { false }
 
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
 

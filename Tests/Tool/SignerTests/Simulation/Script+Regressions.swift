@@ -107,22 +107,10 @@ extension Script where World == SimulatedEVM {
         try simulation.invoices.checkTotals(on: chain)
     }
 
-    /// The signer's own transaction was mined before its broadcast got a response, as a forwarder can cause.
-    func freeOwnSuspect() async throws {
-        let first = invoice(of: 1)
-        try await freeSuspectNonce(afterLosing: [first])
-        try await pay(first)
-        try await expect("both are paid without a confirmation", within: 120) {
-            simulation.unsettled.isEmpty && signer.engine?.family.stored.suspects.isEmpty == true
-        }
-        try simulation.invoices.checkTotals(on: chain)
-    }
-
-    /// The same while a part of the audit log is missing, so the transaction that was undone may pay any ID.
+    /// The audit log has no other transaction for the suspect nonce, so the one that was undone may pay any ID.
     func freeUnloggedSuspect() async throws {
         let first = invoice(of: 1)
         try await freeSuspectNonce(afterLosing: [first])
-        gateway.logState = .partial
         try await pay(first)
         try await wait(seconds: 120)
         try await expect("the lower nonce isn't signed again") {

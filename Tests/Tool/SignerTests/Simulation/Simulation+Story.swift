@@ -75,6 +75,7 @@ extension Simulation {
             guard tick % 20 == 19 else { continue }
             if unsettled.isEmpty { return try invoices.checkTotals(on: chain) }
             if tick % 60 == 59 { try fillUnwantedNonce() }
+            if tick % 600 == 579 { try confirmOwnSuspect() }
         }
         throw Violation(description: "\(unsettled.count) payments never settle\n\(try stateOfSigner())")
     }
@@ -209,6 +210,22 @@ extension Simulation {
             guard case .rejected = gateway.rulings[id] else { return }
         }
         try request(.pay(order, earlier: nil, .init()), for: Self.operatorName)
+    }
+
+    /// The only question that the operator answers. A node has called the signer's own nonce too low, and a reorg has
+    /// freed it before its receipt came, along with a lower one that needs a new signature. To the signer, that looks
+    /// just like a transaction from outside the audit log.
+    private func confirmOwnSuspect() throws {
+        guard let engine = signer.engine, let ledger = (engine.family as? EVMFamily)?.stored,
+            ledger.discrepancy == nil, ledger.missing == nil, let lowest = ledger.suspects.min()
+        else { return }
+        let nonce = chain.head.count
+        let isBehindGap = nonce < lowest && chain.pool[nonce] == nil && !engine.book.isTaken(nonce)
+        let hasOnlyOwnTransactions = ledger.suspects.contains { suspect in
+            !ledger.logged.contains(suspect) && engine.book.occupants(of: suspect).allSatisfy { $0.attempt.isSent }
+        }
+        guard isBehindGap, hasOnlyOwnTransactions else { return }
+        try request(.confirm(nil), for: Self.operatorName)
     }
 
     // MARK: Faults

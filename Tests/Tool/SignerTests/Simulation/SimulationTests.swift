@@ -92,14 +92,11 @@ struct PaymentSimulationTests {
         try await Script<SimulatedEVM>().freeLoggedSuspect()
     }
 
-    @Test("they are too if the whole audit log has only the signer's own transaction in that nonce")
-    func ownSuspect() async throws {
-        try await Script<SimulatedEVM>().freeOwnSuspect()
-    }
-
-    @Test("if a missing part of the audit log may have another one, no ID is signed")
+    @Test("if the audit log doesn't account for that nonce, no ID is signed until an operator confirms")
     func unloggedSuspect() async throws {
-        try await Script<SimulatedEVM>().freeUnloggedSuspect()
+        let script = try Script<SimulatedEVM>()
+        try await script.freeUnloggedSuspect()
+        try await script.simulation.settle()
     }
 
     @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
