@@ -4,7 +4,7 @@
 import QuotedText
 import Tables
 
-/// A row that a person may have commented out, copied or tagged. It is never skipped, because `#1001` is also a valid ID.
+/// A row that may have been commented out, copied or tagged. It is never skipped, because `#1001` is also a valid ID.
 package enum MarkedRow: Equatable, Sendable {
     /// The mark begins its ID.
     case id(marks: String)

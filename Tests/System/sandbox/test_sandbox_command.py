@@ -49,8 +49,6 @@ def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folde
             assert "sandbox" in sandbox.renclave(words, status=2).stderr
         sandbox.renclave("sandbox approve T-1", status=1)
         assert "doesn't take --as" in sandbox.renclave("status --as alice", status=2).stderr
-        shown = sandbox.renclave("status").stdout
-        assert '"daily USDC"' in shown and '"fees"' not in shown
         assert [str(each) for each in folder.iterdir()] == [sandbox.path]
     assert sandbox.process.returncode == 0
     assert "no sandbox running there" in sandbox.paste(send, status=1).stderr

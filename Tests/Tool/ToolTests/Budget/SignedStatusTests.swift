@@ -112,6 +112,20 @@ struct SignedStatusTests {
         #expect(knowledge.orderToRepeat(by: "alice") == nil)
     }
 
+    @Test(
+        "the everyday page shows a budget for fees once half of it is spent",
+        arguments: [("0.6 ETH", 1), ("0.5 ETH", 2)])
+    func feeBudgets(left: String, count: Int) throws {
+        var status = run(mark(1))
+        for name in ["daily ETH", "daily ETH fees"] {
+            var budget = RunStatus.Budget(name: name, limit: "1 ETH", window: "24h")
+            budget.left = left
+            status.budgets.append(budget)
+        }
+        let runs = [try ProvenRun(SignedText(status.text, signature: [], member: nil), by: nil)]
+        #expect(runs.limitRows.count == count)
+    }
+
     @Test("a freeze in the released form ends with newer rules that a run or the member has had")
     func releasedForm() throws {
         let frozen = try earlierRun(version: 1, isFrozen: true)
