@@ -69,7 +69,7 @@ def test_three_limits_fit_two_screens_of_a_phone_and_say_what_is_left_open(brows
 
 def test_budgets_for_fees_are_folded_until_they_run_low_and_one_that_pays_coins_never_is(browser, company, gateway):
     show(browser, company, "rules")
-    assert [text.split()[1] for text in browser.texts(".inner .left")] == ["ETH", "SOL"]
+    assert [text.split()[1] for text in browser.texts(".inner .left")] == ["ETH", "SOL", "ETH"]
     assert "2 ETH left" in browser.find("#view").text and "0.02 ETH left" not in browser.find("#view").text
     report_left(gateway, "0.02 ETH", "0.00100009 ETH")
     show(browser, company, "rules")

@@ -128,7 +128,8 @@ def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_rec
     wallet = new_wallet(trial, instance, members)
     trial.run(instance.url, "renclave rules new --chain base --daily 2 --no-ceiling --wallet hot.wallet "
                             f"--to Ann={ANN}; {LOAD}")
-    assert exposure(trial)["total"] == 'at most 2 ETH per 24h ("daily ETH")'
+    assert exposure(trial)["total"] == (
+        'at most 2 ETH per 24h ("daily ETH") and 0.02 ETH in fees per 24h ("daily ETH fees")')
     base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
     assert "was mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
     assert base.chain.balance(ANN) == 199 * ETHER // 100
