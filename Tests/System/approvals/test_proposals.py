@@ -350,6 +350,14 @@ def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(b
         assert "permits more" in screen and board.pay(addresses[-1]) == "signed"
 
 
+def test_the_proposals_of_version_43_keep_the_version_that_they_were_made_from(company):
+    company.first.stop("gateway")
+    for name in "i0.jsonl.proposals", "i0.jsonl.proposals.copy":
+        shutil.copy(SAMPLES.parents[1] / "43/audit.jsonl.proposals", company.folder / name)
+    start_gateway(company.first)
+    assert [each.get("base_version") for each in Board(company).listed().values()] == [None, 1, 1]
+
+
 def test_the_files_of_version_15_open(company):
     gateway, board = company.first, Board(company)
     gateway.stop("gateway")

@@ -246,6 +246,16 @@ struct GapTests {
         #expect(ofStablecoin.kind == .unexplained)
     }
 
+    @Test("a state file of version 43 keeps both digests of a paid ID")
+    func storedCallersID() throws {
+        let file = Vectors.ownFolder.appending(path: "files/43/state.json")
+        let bytes = [UInt8](try Data(contentsOf: file))
+        let key = try JSONNode(parsing: bytes).object().required("quorum_key").hex()
+        let checkpoint = try Checkpoint(file: file.path(), quorumKey: key)
+        let chain = try #require(checkpoint.chains["1337"])
+        #expect(chain.paid.json?.text("digests")?.count == 44 && checkpoint.bytes == bytes)
+    }
+
     @Test("a state file of version 38 keeps the paid IDs and the place of an unread address")
     func storedState() throws {
         let file = Vectors.ownFolder.appending(path: "files/38/state-behind.json")
