@@ -40,7 +40,7 @@ struct CallerAccess: Sendable {
             let signature = try? P256.Signing.ECDSASignature(rawRepresentation: bytes)
         else { return false }
         let message = TokenProof.message(forToken: token.hash)
-        // Whoever has the secret of one of the two points with this x has the other's too.
+        // The secret of either point with this x also gives that of the other.
         let points: [[UInt8]] = [[2] + x, [3] + x]
         return points.contains { point in
             guard let key = try? P256.Signing.PublicKey(compressedRepresentation: point) else { return false }

@@ -62,7 +62,7 @@ package struct ServiceRequest: Sendable {
     /// An option without values is kept as it is.
     package var options: [(name: String, values: [String])] = []
     package var bumps = false
-    /// They come first, so a request can remove a setting and set it anew.
+    /// They come first, so a request can remove a setting and set it again.
     package var removals: [Removal] = []
 
     /// A request that changes nothing.

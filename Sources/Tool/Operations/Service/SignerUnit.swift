@@ -52,7 +52,7 @@ package struct SignerUnit {
             hint: "If that is a signer for \(files.caller), stop it. Otherwise add --listen 127.0.0.1:PORT.")
     }
 
-    /// Starts it anew, and waits until it listens, which it does only after all its checks. A call to the port could
+    /// Restarts it, and waits until it listens, which it does only after all its checks. A call to the port could
     /// reach another program instead.
     ///
     /// - Returns: nil once it's ready, or else the end of its log.
