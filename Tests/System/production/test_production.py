@@ -201,10 +201,11 @@ def reach_first_payment(readers, node, backend):
     readers.move_caller(*(f"{readers.guest.admit(server.server_port)}/?key=API-KEY" for server in (node, backend)))
     assert readers.next_step("payouts") == "sudo renclave service --node base"
     assert '"INV-0001" was mined' in readers.follow("renclave service")
-    assert len(readers.commands) <= MOST_COMMANDS and len(readers.files) == 4
+    count = len(readers.commands)
+    assert count <= MOST_COMMANDS and len(readers.files) == 4
     wait_until("the backend hears of the payment", lambda: "payment.mined" in backend.types, 1, PATIENCE)
     assert "17500 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
-    readers.say(f"with only their invitations and {len(readers.commands)} commands, their service has paid 2,500 USDC "
+    readers.say(f"with only their invitations and {count} commands, their service has paid 2,500 USDC "
                 "from an imported key under a daily limit")
 
 

@@ -136,7 +136,6 @@ package struct ServiceChange {
         let wasWanted = try unit.isWanted()
         for file in staged { try file.new.publish(replacing: true) }
         guard let log = try await unit.restart(on: port) else { return try unit.run("enable") }
-        try unit.run("stop")
         for file in staged {
             // The path is copied for the call.
             if let old = file.old { try old.publish(replacing: true) } else { unsafe unlink(file.new.path) }

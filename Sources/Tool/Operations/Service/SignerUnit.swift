@@ -55,17 +55,22 @@ package struct SignerUnit {
     /// Restarts it, and waits until it listens, which it does only after all its checks. A call to the port could
     /// reach another program instead.
     ///
-    /// - Returns: nil once it's ready, or else the end of its log.
+    /// - Returns: nil once it's ready. Otherwise it's stopped, and this is the end of its log.
     func restart(on port: UInt16) async throws -> [String]? {
         let began = Int(Date().timeIntervalSince1970)
+        if (try? run("restart")) != nil, try await getsReady(on: port) { return nil }
+        try run("stop")
+        return try await log(since: began)
+    }
+
+    private func getsReady(on port: UInt16) async throws -> Bool {
         let deadline = ContinuousClock.now + Self.patience
-        guard (try? run("restart")) != nil else { return log(since: began) }
         let process = try property("MainPID")
         while process != "0", ContinuousClock.now < deadline, try property("MainPID") == process {
-            if !Self.sockets(listeningOn: port).isDisjoint(with: Self.sockets(of: process)) { return nil }
+            if !Self.sockets(listeningOn: port).isDisjoint(with: Self.sockets(of: process)) { return true }
             try await Task.sleep(for: .milliseconds(300))
         }
-        return log(since: began)
+        return false
     }
 
     /// Runs a command of `systemctl`, such as `enable`.
@@ -86,13 +91,20 @@ package struct SignerUnit {
         }
     }
 
-    private func log(since time: Int) -> [String] {
-        _ = try? SystemProgram("journalctl", "--sync").run()
+    /// journald can read a process's last words after systemd has seen it end, so this waits until no line follows.
+    private func log(since time: Int) async throws -> [String] {
         let program = SystemProgram(
-            "journalctl", "--quiet", "--output=cat", "--lines=6", "--since=@\(time)",
+            "journalctl", "--quiet", "--output=cat", "--lines=10", "--since=@\(time)",
             "_SYSTEMD_UNIT=\(files.unit).service")
-        let text = String(decoding: (try? program.run()) ?? [], as: UTF8.self)
-        return text.split(whereSeparator: \.isNewline).map(String.init)
+        var known: [UInt8]?
+        for _ in 0..<4 {
+            _ = try? SystemProgram("journalctl", "--sync").run()
+            let output = (try? program.run()) ?? []
+            if output == known { break }
+            known = output
+            try await Task.sleep(for: .seconds(1))
+        }
+        return String(decoding: known ?? [], as: UTF8.self).split(whereSeparator: \.isNewline).map(String.init)
     }
 
     /// As the links in `/proc/PID/fd` name them. proc_net(5) describes the table.
