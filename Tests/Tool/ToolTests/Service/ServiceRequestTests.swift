@@ -132,6 +132,16 @@ struct ServiceRequestTests {
         }
     }
 
+    @Test("a rehearsal on another chain or with another wallet is no part of a service's earlier payments")
+    func rehearsal() throws {
+        let (base, sepolia) = (try chain("base"), try chain("11155111"))
+        let named = ServedPayments(under: try first(), addresses: ["hot": ["0xHot"]])
+        #expect(named.include(on: base, from: "0xHot"))
+        #expect(!named.include(on: sepolia, from: "0xHot") && !named.include(on: base, from: "0xTrial"))
+        let ofFile = ServedPayments(under: try SignerSettings(text: Self.handMade), addresses: [:])
+        #expect(ofFile.include(on: base, from: "0xAny") && !ofFile.include(on: sepolia, from: "0xAny"))
+    }
+
     @Test(
         "settings that systemd might read differently are refused",
         arguments: [

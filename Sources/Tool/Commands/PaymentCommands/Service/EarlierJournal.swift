@@ -4,33 +4,24 @@
 import ChainNaming
 import CommandKit
 import Glibc
+import Operations
 import PaymentJournal
 import QuotedText
 import Session
 import SignerAPI
 
 /// The user's own journal, from which a caller has paid before it had a service.
-///
-/// All of a user's quorums share that folder. So only payments that the service could have made count, and a rehearsal
-/// on a test chain or with another wallet doesn't.
 struct EarlierJournal {
     private let folder: String
-    /// The IDs of those payments that are still open.
+    /// The IDs of its open payments that the service could have made.
     private let openIDs: [String]
 
-    /// nil without such a payment.
-    ///
-    /// - Parameters:
-    ///   - chains: the service's; nil stands for a node that doesn't name its chain.
-    ///   - addresses: the service's; nil if some are unknown.
-    init?(on chains: [ChainName?], from addresses: [String]?, in session: CommandSession) async throws {
+    /// nil if it has no payment that the service could have made.
+    init?(with served: ServedPayments, in session: CommandSession) async throws {
         guard let path = JournalOptions.usualFolder(in: session) else { return nil }
         let files = JournalFolder(path: path)
         guard files.mayHaveFile, !files.isMoved else { return nil }
-        func isOfService(_ payment: ReportedPayment) -> Bool {
-            let isOnItsChain = chains.contains { $0 == nil || $0 == payment.chain }
-            return isOnItsChain && (addresses?.contains(payment.from) ?? true)
-        }
+        func isOfService(_ payment: ReportedPayment) -> Bool { served.include(on: payment.chain, from: payment.from) }
         let unfinished = try await JournalLocation.folder(path).unfinishedPayments()
         let newest = try JournalReader(at: .folder(path)).list(
             PaymentSelection(limit: PaymentSelection.limits.upperBound))

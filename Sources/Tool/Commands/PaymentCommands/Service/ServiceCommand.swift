@@ -128,8 +128,7 @@ struct ServiceCommand: ToolCommand {
             of: names, on: chains.map { $0?.network ?? .ethereum }, in: rules, through: access)
         var journal: EarlierJournal?
         if !caller.link.exists {
-            let known = names == settings.wallets ? Array(addresses.values.joined()) : nil
-            journal = try await EarlierJournal(on: chains, from: known, in: session)
+            journal = try await EarlierJournal(with: ServedPayments(under: settings, addresses: addresses), in: session)
             try journal?.requireNoOpenPayments()
         }
         try await inputs.checkNodes(in: session)
