@@ -121,9 +121,10 @@ struct MisuseTests {
         #expect(!combine.errors.contains("seed phrase"))
         let inject = await RecordedSession.run(["share", "inject", "--manifest", "/nowhere/m", "--share-json"] + names)
         #expect(inject.status == .failed)
+        let phrase = "legal winner thank year wave sausage worth useful legal winner thank yellow"
         for line in [
-            ["share", "combine", "--share", "a", "b", "--alias"] + names,
-            ["share", "combine", "--share", names.joined(separator: " ")] + rest,
+            ["share", "combine", "--share", "a", "b", "--alias"] + phrase.split(separator: " ").map(String.init),
+            ["share", "combine", "--share", phrase] + rest,
         ] {
             let run = await RecordedSession.run(line)
             #expect(run.status == .misuse)
