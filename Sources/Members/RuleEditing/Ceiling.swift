@@ -60,9 +60,16 @@ extension DailyRules {
 
 extension RulesDraft {
     /// Refuses a ceiling that wouldn't hold.
-    func requireNoRule(exceedingCeilingFor scope: LimitScope) throws(CommandFailure) {
-        let names = before.rules(exceedingCeilingFor: scope).map(\.name)
-        guard !names.isEmpty else { return }
+    ///
+    /// - Parameter isAdditional: whether it's meant to add to the caller's other ceilings.
+    func requireNoRule(exceedingCeilingFor scope: LimitScope, isAdditional: Bool) throws(CommandFailure) {
+        let exceeding = before.rules(exceedingCeilingFor: scope)
+        let ceilings = Set(before.ceilings.map(\.name))
+        let names = exceeding.map(\.name)
+        if names.allSatisfy(ceilings.contains) {
+            if !isAdditional { try requireNone(ofExceeded: exceeding) }
+            return
+        }
         let command = ["renclave rules remove rule"] + names.map(\.shellWord) + hintOptions.map(\.shellWord)
         throw .failed(
             "Approvals could exceed this ceiling under \(names.map(\.quoted).joined(separator: ", ")). Nothing was "

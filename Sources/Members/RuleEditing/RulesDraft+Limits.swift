@@ -36,7 +36,9 @@ extension RulesDraft {
     ) throws(CommandFailure) {
         guard let members = manifest?.manifestSet else { throw .misuse("Specify your quorum file with --quorum.") }
         var daily = asked
-        if daily.ceiling != nil { try requireNoRule(exceedingCeilingFor: daily.scope(for: caller)) }
+        if daily.ceiling != nil {
+            try requireNoRule(exceedingCeilingFor: daily.scope(for: caller), isAdditional: daily.terms.isAdditional)
+        }
         let usual = UsualApprovers(
             in: before, of: caller, members: members, ceilings: daily.ceiling == nil ? [] : before.ceilings)
         let own = try places(.fitting) { $0.isFor(caller, asked.terms) }

@@ -128,7 +128,7 @@ def test_a_token_that_is_not_an_address_can_have_a_second_limit(author, chain):
     author.says(f"add limit {terms} --name second --additional")
     assert author.read()["assets"] == assets
     author.starts(f"{terms} --ceiling 500")
-    assert "Approvals could exceed this ceiling" in author.refuses(f"add limit {terms} --name second --ceiling 900")
+    assert "exceed the ceiling of" in author.refuses(f"add limit {terms} --name second --ceiling 900")
 
 
 def test_a_token_of_a_test_network_is_not_reused_for_the_main_network(author):

@@ -197,6 +197,25 @@ struct PlainEditTests {
         #expect(try add(terms, to: file, approvals: approvals).rules.count == 3)
     }
 
+    @Test("a limit for anyone can have its own ceiling beside an allowlist's, if it says that they add up")
+    func secondCeiling() throws {
+        let file = try EditedRules(usdc(to: [Self.ann], ceiling: "1000"))
+        var terms = try usdc(ceiling: "500")
+        terms.paysAnyone = true
+        #expect(hint { try add(terms, to: file) }.contains("--additional"))
+        terms.isAdditional = true
+        let after = try add(terms, to: file)
+        #expect(after.ceilings.map(\.receivers.payees?.count) == [1, nil])
+    }
+
+    @Test("no ceiling is added beside a rule without one, even as an additional one")
+    func ceilingBesideOpenRule() throws {
+        let file = try EditedRules(usdc())
+        var terms = try usdc(ceiling: "500")
+        terms.isAdditional = true
+        #expect(hint { try add(terms, to: file) }.contains("rules remove rule"))
+    }
+
     @Test("a removed caller's spending doesn't count against a rescue")
     func rescue() throws {
         let file = try EditedRules(usdc(ceiling: "1000"))
