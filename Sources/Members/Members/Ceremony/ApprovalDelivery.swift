@@ -45,6 +45,11 @@ package struct ApprovalDelivery: Sendable {
                 }
                 return ApprovalDelivery(isReached: true)
             }
+        } catch let failure as CommandFailure where failure.cause == .gatewayRefusal(.enclaveUnavailable) {
+            session.reporter.remark(
+                "Note: The enclave cannot be reached, so it doesn't have the approvals yet. Once it's running, run: "
+                    + "renclave status")
+            return ApprovalDelivery(isReached: true)
         } catch let failure as CommandFailure where failure.isGatewayRefusal {
             session.reporter.failure(failure, of: "The enclave refused the approvals")
             return ApprovalDelivery(isReached: true)
