@@ -101,7 +101,7 @@ def test_the_auditor_checks_wallets_that_never_signed_and_nothing_in_the_folder_
     on_evm.replace_hot_wallet()
     on_evm.trial.write("deposits.txt", "7\n8\n")
     gaps = json.dumps(on_evm.reconcile("--deposits deposits.txt", 3)["findings"])
-    assert "It was removed from the rules" in gaps and "for 2 deposit wallets" in gaps
+    assert "It was removed from the rules" in gaps and "check 2 deposit wallets" in gaps
     stated = " ".join(f"--address base=0x{number:040}" for number in range(1, 13))
     own = on_evm.reconcile(f"--deposits deposits.txt --caller payouts.pem --evidence audit {stated}", 1)
     assert ("deposit 7", "70") in [(each["wallet"], each["closing"]) for each in own["chains"][0]["balances"]]
