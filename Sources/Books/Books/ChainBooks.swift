@@ -144,9 +144,10 @@ struct ChainBooks: Sendable {
             guard lacking > 0 else { continue }
             report(
                 .doubtful,
-                "Before the checked period, \(name(of: address)) used \(lacking) nonces that are missing from "
-                    + "the audit log. For an imported key, set the starting point with --since, or use --acknowledge "
-                    + "with --state.")
+                "Before the checked period, \(name(of: address)) used "
+                    + "\(lacking.counting("nonce that is", "nonces that are")) missing from the audit log. For an "
+                    + "imported key, set --since to a time for which the node has the balances. In an hourly run, "
+                    + "add --acknowledge once.")
         }
     }
 

@@ -169,7 +169,7 @@ def test_a_theft_before_an_erased_log_is_reported_until_it_is_acknowledged(on_ev
     instance.wait()
     on_evm.trial.unlock(instance)
     on_evm.members.load_file(instance)
-    assert "used 1 nonces that are missing from the audit log" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    assert "used 1 nonce that is missing from the audit log" in found(on_evm.reconcile(code=3), "not_checked")[0]
     for more in "", "--acknowledge":
         assert found(on_evm.reconcile(f"{hourly} {more}", 3), "not_checked") == [stolen]
     on_evm.reconcile(hourly)
@@ -254,7 +254,7 @@ def test_a_node_without_old_states_still_shows_a_theft(on_evm):
     node.pass_blocks(300)
     assert found(on_evm.reconcile("--state state.json", 1)) == [stolen]
     node.pass_blocks(4000)
-    assert "used 1 nonces that are missing from the audit log" in found(on_evm.reconcile("--state state.json", 1))[0]
+    assert "used 1 nonce that is missing from the audit log" in found(on_evm.reconcile("--state state.json", 1))[0]
 
 
 def lamport_in_version_one(ledger, to):

@@ -39,7 +39,8 @@ struct EVMTransactions: Sendable {
             history.findings.append(
                 Finding(
                     .unexplained,
-                    "\(address) has used \(lacking) nonces that are missing from the audit log. "
+                    "\(address) has used \(lacking.counting("nonce that is", "nonces that are")) missing from the "
+                        + "audit log. "
                         + "\(isLost ? "Use an archive node" : "Run the check again") to identify those transactions."))
         }
     }

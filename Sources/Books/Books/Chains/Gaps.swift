@@ -36,7 +36,8 @@ extension ChainHistory {
     /// So many addresses get a finding each. More of them share one.
     private static let mostNamed = 5
     private static let adviceForPast =
-        "For a past period, pass the hourly runs' file with --state, or use an archive node."
+        "For a past period, pass the hourly runs' file with --state, or use an archive node. "
+        + "That file has no balances from before its first run."
 
     /// - Parameters:
     ///   - isContinued: whether the next run takes up what was left unread.
