@@ -70,10 +70,13 @@ extension RulesDraft {
         }
         try insert(rules, beforeApprovalsOf: caller, on: network)
         let gas = daily.token == nil ? "" : " --gas-from \(deposits.gasWallet.shellWord)"
+        if daily.token != nil {
+            remarks.append(
+                "Note: Once the rules are active, start watching with: sudo renclave service --deposits-since DAY")
+        }
         remarks.append(
-            "Note: Once the rules are active, sweep with: renclave sweep \(daily.symbol.shellWord) --type "
-                + "\(deposits.seedType.shellWord) --data CUSTOMER --to \(deposits.destination.shellWord)\(gas) "
-                + "--node CHAIN=URL")
+            "Note: To sweep by hand, run: renclave sweep \(daily.symbol.shellWord) --type "
+                + "\(deposits.seedType.shellWord) --data CUSTOMER --to \(deposits.destination.shellWord)\(gas)")
     }
 
     private func requireWallet(_ name: String, on network: Network) throws(CommandFailure) {

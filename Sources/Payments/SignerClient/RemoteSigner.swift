@@ -134,7 +134,8 @@ package struct RemoteSigner: PaymentService {
             let trust = address.isEncrypted ? " To trust a private CA, set \(Self.authorityVariable)." : ""
             throw .failed(
                 "The signer at \(address.text.dropLast(address.path.count)) cannot be reached: \(cause).",
-                hint: "Is renclave signer running there?\(trust)")
+                hint: "Is the signer running there? It starts only once the enclave is unlocked.\(trust) "
+                    + "For a service's log, run: sudo journalctl -e -u 'renclave-signer@*'")
         }
     }
 }

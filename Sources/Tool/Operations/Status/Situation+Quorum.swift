@@ -157,7 +157,7 @@ extension Situation {
             OpenTask(
                 .people(members.filter { $0 != user.name || !hasGivenShare(quorum) }),
                 "unlock the key (\(missing) more \(missing == 1 ? "member is" : "members are") needed)",
-                "renclave unlock", note: enclave.machine?.stored == nil ? nil : hour)
+                "renclave unlock", note: enclave.machine?.stored?.freshUntil == nil ? nil : hour)
         ]
     }
 
