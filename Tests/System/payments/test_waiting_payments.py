@@ -176,3 +176,15 @@ def test_a_quorum_file_from_before_a_change_of_members_fails_the_health_check_wi
     assert "quorum file" in json.dumps(payer.signer.ask("healthcheck")[1])
     payer.stop()
     assert payer.start().signer.ask("healthcheck")[0] == 200
+
+
+def test_a_signer_that_starts_during_a_freeze_takes_a_cancellation(own_payer):
+    payer = own_payer.start()
+    freeze(payer)
+    assert payer.order("mistake", "0.2 ETH")["reason"] == "frozen"
+    payer.restart()
+    payer.cancel("mistake")
+    unfreeze(payer)
+    payer.reaches("mistake", "cancelled")
+    payer.order("next", "0.1 ETH")
+    assert mine_all(payer, 1) == [10**17]

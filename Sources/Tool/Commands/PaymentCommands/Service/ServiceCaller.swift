@@ -95,8 +95,8 @@ struct ServiceCaller {
             try await EnclaveStanding.ask($0)
         }
         let hint = "To see who must act, run: renclave status"
-        guard standing.key != nil, standing.rulesVersion != nil, !standing.isFrozen else {
-            let cause = standing.key == nil ? "is locked" : standing.isFrozen ? "is frozen" : "has no rules"
+        guard standing.key != nil, standing.rulesVersion != nil else {
+            let cause = standing.key == nil ? "is locked" : "has no rules"
             throw CommandFailure.failed(
                 "The enclave \(cause), so a signer can't start. Nothing was changed.", hint: hint)
         }
