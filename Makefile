@@ -132,7 +132,7 @@ endif
 snapshots: setup-debian ## Rewrite the tests' expected texts and the generated reference pages
 	@scripts/test.sh --snapshots
 
-test-long: setup-debian ## Run the random tests with more cases, for about two hours
+test-long: setup-debian ## Run the random tests with more cases, for several hours
 	@scripts/test.sh --long
 
 PREVIOUS_RELEASE := 987fb6d4
