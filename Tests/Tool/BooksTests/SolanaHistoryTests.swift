@@ -24,10 +24,10 @@ struct SolanaHistoryTests {
         SolanaModelNode.Transfer(id: "out \(slot)", slot: slot, from: from, to: "stranger", amount: amount)
     }
 
-    private func logged(at slot: Int64) -> LoggedTransaction {
+    private func logged(at slot: Int64, signedAt: Int64? = nil) -> LoggedTransaction {
         LoggedTransaction(
-            time: SolanaModelNode.time(of: slot), entry: "1", payer: "hot", id: "out \(slot)", nonce: nil, flows: [],
-            paymentID: nil, note: nil, caller: nil, approvers: [])
+            time: SolanaModelNode.time(of: signedAt ?? slot), entry: "1", payer: "hot", id: "out \(slot)", nonce: nil,
+            flows: [], paymentID: nil, note: nil, caller: nil, approvers: [])
     }
 
     private func saved(at slot: Int64) -> ChainScope.Start {
@@ -126,6 +126,21 @@ struct SolanaHistoryTests {
         let byBalance = try await read(node, from: .block(250))
         #expect(Array(byBalance.gaps.unread.keys) == [hot])
         #expect(byBalance.opening.balances[hot] == nil)
+    }
+
+    @Test(
+        "a logged payment that a history lacks is a gap, even beside an equal deposit", arguments: [Int64(100), 309])
+    func equalDeposit(start: Int64) async throws {
+        var node = SolanaModelNode(transfers: [deposit(50, at: 310), payment(50, at: 311)], unindexed: 300..<340)
+        let signed = [logged(at: 311, signedAt: 305), logged(at: 400)]
+        let first = try await read(node, from: saved(at: start), log: signed)
+        #expect(Array(first.gaps.unread.keys) == [hot])
+        (node.unindexed, node.tip) = (0..<0, 1100)
+        let second = try await read(node, from: .after(first.nextOpening(acknowledging: false)), log: signed)
+        #expect(second.gaps.holdings.isEmpty)
+        #expect(ids(in: second) == ["in 310", "out 311"])
+        let third = try await read(node, from: saved(at: 320), log: signed)
+        #expect(third.gaps.holdings.isEmpty)
     }
 
     @Test("a call that fails for one address or transaction hides no other", arguments: ["hot", "in 200"])

@@ -196,38 +196,38 @@ final class SolanaAccounts: Sendable {
         return nil
     }
 
-    /// A line without a start doesn't break if the node leaves out its first transactions. The log can show that.
+    /// A line doesn't break if the node leaves out a deposit and an equal outflow, or the first transactions of a line
+    /// without a start. The status of a logged transaction can show that.
     private func findUnlisted(in lines: inout [SolanaLine]) async throws {
-        let open = lines.indices.filter { lines[$0].start == nil && lines[$0].holding.asset == Flow.coin }
-        let places = Dictionary(uniqueKeysWithValues: open.map { (lines[$0].key, $0) })
+        let places = Dictionary(grouping: lines.indices) { lines[$0].holding.address }
         let listed: Set<String> = records.withLock { Set($0.keys) }
-        let (earliest, latest) = (opening.earliest.time, last.time + Permissions.clockSkew)
-        var absent: [Int: [String]] = [:]
+        let earliest = opening.earliest.time - Permissions.clockSkew - SolanaHistory.longestLife
+        let latest = last.time + Permissions.clockSkew
+        var absent: [(payer: String, id: String)] = []
         for logged in scope.log.transactions where logged.time > earliest && logged.time <= latest {
-            guard let id = logged.id, let place = places[logged.payer], !listed.contains(id) else { continue }
-            absent[place, default: []].append(id)
+            guard let id = logged.id, places[logged.payer] != nil, !listed.contains(id) else { continue }
+            absent.append((logged.payer, id))
         }
-        let suspects = absent.map { (place: $0.key, position: lines[$0.key].position, ids: $0.value) }
-        let results = try await scope.attempts("statuses", suspects) { suspect -> String? in
-            try await self.firstMined(among: suspect.ids, after: suspect.position)
+        let size = Self.mostStatuses
+        let groups = stride(from: 0, to: absent.count, by: size).map { Array(absent[$0...].prefix(size)) }
+        let results = try await scope.attempts("statuses", groups) { group -> [Int64?] in
+            try await self.calls.statuses(of: group.map { $0.id }).map { $0?.slot }
         }
-        for (suspect, result) in zip(suspects, results) where lines[suspect.place].failure == nil {
-            switch result {
-            case .failure(let failure): lines[suspect.place].failure = failure
-            case .success(let id):
-                guard let id else { continue }
-                lines[suspect.place].failure = ChainReader.Failure.lacks("\(id) in the history of its address")
+        for (group, result) in zip(groups, results) {
+            for (index, suspect) in group.enumerated() {
+                let own = places[suspect.payer] ?? []
+                // Only the payer's own account lists all of its transactions.
+                guard let coin = own.first(where: { lines[$0].holding.asset == Flow.coin }) else { continue }
+                let cause: ChainReader.Failure
+                switch result {
+                case .failure(let failure): cause = failure
+                case .success(let slots):
+                    guard let slot = slots[index], slot > lines[coin].position, slot <= last.number else { continue }
+                    cause = ChainReader.Failure.lacks("\(suspect.id) in the history of its address")
+                }
+                // Its token accounts may lack a deposit, so they keep their place too.
+                for place in own where lines[place].failure == nil { lines[place].failure = cause }
             }
         }
-    }
-
-    private func firstMined(among ids: [String], after position: Int64) async throws -> String? {
-        for start in stride(from: 0, to: ids.count, by: Self.mostStatuses) {
-            let batch = Array(ids[start...].prefix(Self.mostStatuses))
-            for (id, status) in zip(batch, try await calls.statuses(of: batch)) {
-                if let status, status.slot > position, status.slot <= last.number { return id }
-            }
-        }
-        return nil
     }
 }

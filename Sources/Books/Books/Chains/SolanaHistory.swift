@@ -11,7 +11,7 @@ struct SolanaHistory: HistoryReader {
     /// A period ends this many slots before the finalized one, which a provider's other backends may not have yet.
     private static let margin: Int64 = 32
     /// In milliseconds. A blockhash expires after 150 blocks.
-    private static let longestLife: Int64 = 120_000
+    static let longestLife: Int64 = 120_000
 
     private let calls: SolanaQueries
 
