@@ -21,8 +21,7 @@ package struct OtherSignature: Equatable, Sendable {
     package enum Kind: Sendable {
         /// One that didn't ask what is credited.
         case sweep
-        case ofNamedWallet
-        case ofUnnamedWallet
+        case other
     }
 
     package let kind: Kind
@@ -49,10 +48,17 @@ extension Records {
         }
     }
 
-    /// Of any token, the oldest first.
-    package func loggedSweeps(from address: Address, on chain: ChainName) throws -> [StoredSweep] {
+    /// Of any token, the oldest first. A recovery can have imported years of them, so it leaves those out.
+    ///
+    /// - Parameter transactions: those that it returns even if they are imported.
+    package func loggedSweeps(
+        from address: Address, on chain: ChainName, including transactions: Set<String>
+    ) throws -> [StoredSweep] {
         let sql = "SELECT body, is_imported FROM logged_sweeps WHERE chain_id = ? AND address = ? AND id <> ''"
-        return try database.run(sql, [chain.id, address.description]).map { row in
+        let key: [any ColumnValue] = [chain.id, address.description]
+        let unimported = try database.run("\(sql) AND NOT is_imported", key)
+        let imported = try rows("\(sql) AND is_imported AND hash", key, among: Array(transactions))
+        return try (unimported + imported).map { row in
             let body: String = try row["body"]
             return try StoredSweep(
                 signature: RecoveredSignature(response: Array(body.utf8)), isImported: row["is_imported"])
@@ -71,22 +77,18 @@ extension Records {
 
     // MARK: Transactions that aren't sweeps of credited deposits
 
-    /// An unnamed wallet may be watched later, so all of its signatures are kept. Their rows have no ID.
+    /// Any wallet may be watched later, even a named one, so the signatures of all are kept. Their rows have no ID.
     package func add(otherTransactions others: [OtherSignature]) throws {
         guard !others.isEmpty, let began = try watch()?.began.milliseconds else { return }
         let relevant = others.filter { $0.kind != .sweep || $0.signature.time >= began }
-        for own in Dictionary(grouping: relevant, by: { [$0.signature.chainID, $0.signature.from] }).values {
-            let first = own[0].signature
-            guard let chain = ChainName(first.chainID), let address = chain.address(written: first.from) else {
+        for signature in relevant.map(\.signature) {
+            guard let chain = ChainName(signature.chainID), let address = chain.address(written: signature.from) else {
                 continue
             }
-            let isWatched = try !wallets(on: chain.network, at: [address.bytes]).isEmpty
-            for each in own where isWatched || each.kind != .ofNamedWallet {
-                let body = String(decoding: each.signature.written.bytes, as: UTF8.self)
-                try database.queue(
-                    "INSERT INTO logged_sweeps VALUES (?, ?, ?, '', ?, false) ON CONFLICT DO NOTHING",
-                    [chain.id, address.description, each.signature.transaction, body])
-            }
+            let body = String(decoding: signature.written.bytes, as: UTF8.self)
+            try database.queue(
+                "INSERT INTO logged_sweeps VALUES (?, ?, ?, '', ?, false) ON CONFLICT DO NOTHING",
+                [chain.id, address.description, signature.transaction, body])
         }
     }
 
@@ -94,11 +96,19 @@ extension Records {
     ///
     /// - Parameter holdings: of one chain.
     package func otherTransactions(of holdings: [TokenHolding]) throws -> [OtherTransaction] {
-        guard let chain = holdings.first?.chain else { return [] }
+        try Dictionary(grouping: holdings, by: \.token).values.flatMap { try otherTransactions(ofOneToken: $0) }
+    }
+
+    private func otherTransactions(ofOneToken holdings: [TokenHolding]) throws -> [OtherTransaction] {
+        guard let first = holdings.first else { return [] }
         let byAddress = Dictionary(grouping: holdings, by: \.address.description)
-        let sql = "SELECT body FROM logged_sweeps WHERE chain_id = ? AND id = '' AND NOT is_imported AND address"
+        // One that may have moved any token keeps its row for good, so the database leaves out the ended ones.
+        let sql = """
+            SELECT body FROM logged_sweeps WHERE chain_id = ? AND id = '' AND NOT is_imported
+            AND NOT EXISTS (SELECT 1 FROM ended_sweeps WHERE ended_sweeps.id = hash || ?) AND address
+            """
         var found: [OtherTransaction] = []
-        for row in try rows(sql, [chain.id], among: Array(byAddress.keys)) {
+        for row in try rows(sql, [first.chain.id, first.endOfNames], among: Array(byAddress.keys)) {
             let signature = try RecoveredSignature(response: Array((row["body"] as String).utf8))
             guard let id = ChainName.transactionID(in: signature.transaction) else {
                 throw JournalFault.damaged("a row of logged_sweeps has an invalid value")
@@ -188,6 +198,11 @@ extension Records {
 }
 
 extension OtherTransaction {
-    fileprivate var name: String { "\(holding.chain.text(of: id)) \(holding.token)" }
+    fileprivate var name: String { holding.chain.text(of: id) + holding.endOfNames }
     fileprivate var nameIfMissing: String { "\(name) missing" }
+}
+
+extension TokenHolding {
+    /// Follows a transaction's ID in `ended_sweeps`.
+    fileprivate var endOfNames: String { " \(token)" }
 }

@@ -107,8 +107,7 @@ struct LoggedPayments: Sendable {
             addOther(signature, hash, from: payer, as: .sweep)
         }
         guard let account = sweep?.account ?? accounts.first(where: { $0.matches(payer) }) else {
-            let kind: OtherSignature.Kind = entry.walletName == nil ? .ofUnnamedWallet : .ofNamedWallet
-            if addsSweeps { addOther(signature, hash, from: payer, as: kind) }
+            if addsSweeps { addOther(signature, hash, from: payer, as: .other) }
             return addSignature(ofOtherAddress: entry)
         }
         let nonce = account.network == .ethereum ? entry.nonce : nil
