@@ -57,7 +57,7 @@ package final class AuditFile: Sendable {
         self.path = path
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn)
-        store = try StoreFiles(beside: path)
+        store = try StoreFiles(beside: path, tokensFile: settings.lock.tokensFile)
         let quota = settings.lock.copyQuotaBytes
         copies = quota == 0 ? [] : settings.peers.map { CopyFolder(of: $0, beside: path, quota: quota) }
         // The name of a new file must reach the disk too.

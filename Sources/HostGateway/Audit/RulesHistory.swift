@@ -41,7 +41,8 @@ actor RulesHistory: StoreHolder {
         for line in file?.content ?? [] { index.add(line.summary, at: line.range) }
         self.index = index
         // The ports open before the enclave has been asked.
-        var access = CallerAccess(ended: store.files?.endedTokens.content ?? EndedTokens())
+        let ended = store.files?.endedTokens.content ?? EndedTokens()
+        var access = CallerAccess(ended: ended.joined(with: store.files?.endedHashes?.content ?? EndedTokens()))
         access.suspend(index.latestRemovals, keys: index.latestKeys)
         lock.callers.withLock { [access] in $0 = access }
     }
@@ -103,7 +104,12 @@ actor RulesHistory: StoreHolder {
 
     private func saveEndedTokens() {
         let ended = lock.callers.withLock { $0.ended }
-        store.write(to: store.files?.endedTokens) { try $0.write(ended) }
+        let endedHashes = store.files?.endedHashes
+        store.write(to: store.files?.endedTokens) { file in
+            try file.write(ended)
+            // The callers' keys stay out, because the next log may be that of another quorum.
+            try endedHashes?.write(EndedTokens(hashes: ended.hashes))
+        }
     }
 
     /// - Returns: whether the file has the line now.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Glibc
 import Logging
 import ProcessStart
 
@@ -30,6 +31,9 @@ struct StoreFiles: Sendable {
     let earlierRules: AppendedFile<RulesIndex.Version>
     let warnings: MirroredFile<SentWarnings>
     let endedTokens: MirroredFile<EndedTokens>
+    /// Their hashes again, in `API_TOKENS_FILE.state`, so that they last as long as the tokens do, whatever happens to
+    /// the log's directory. nil without that directory.
+    let endedHashes: MirroredFile<EndedTokens>?
     /// What to log about the faults, once there is a logger.
     private(set) var reports: [(level: Logger.Level, message: String)] = []
 
@@ -38,7 +42,7 @@ struct StoreFiles: Sendable {
     }
 
     /// - Throws: if a kind's loss prevents a start.
-    init(beside auditFile: String) throws(FileProblem) {
+    init(beside auditFile: String, tokensFile: String? = nil) throws(FileProblem) {
         freezes = MirroredFile(.freezes, beside: auditFile)
         releasedFreezes = try ReleasedFreezeFile.texts(in: "\(auditFile).freeze")
         inbox = MirroredFile(.inbox, beside: auditFile)
@@ -48,6 +52,17 @@ struct StoreFiles: Sendable {
         earlierRules = AppendedFile(.earlierRules, beside: auditFile)
         warnings = MirroredFile(.warnings, beside: auditFile)
         endedTokens = MirroredFile(.endedTokens, beside: auditFile)
+        if let tokensFile, unsafe access("\(tokensFile).state", F_OK) == 0 {
+            endedHashes = MirroredFile<EndedTokens>(.endedTokens, beside: "\(tokensFile).state/tokens")
+        } else {
+            endedHashes = nil
+        }
+        if endedHashes?.faults.isEmpty == false {
+            let message =
+                "a file in API_TOKENS_FILE.state is damaged or cannot be opened; check that the gateway's user can "
+                + "write to that directory"
+            reports.append((level: .warning, message: message))
+        }
         for file in all {
             guard let saving = file.kind.saving else { continue }
             for fault in file.faults { reports.append(try saving.report(of: fault)) }
