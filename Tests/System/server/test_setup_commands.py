@@ -88,6 +88,15 @@ def test_an_identity_that_cannot_be_decrypted_is_not_installed(one, program, wor
     one.refuses(f"touch /dev/tpmrm0; {INIT} --address localhost", words)
 
 
+def test_a_failed_start_still_shows_the_words_and_how_to_continue(one):
+    one.write("opt/broken/systemctl", '#!/bin/sh\n[ "$1" != start ] || exit 1\nexec /opt/bin/systemctl "$@"', 0o755)
+    shown = one.run(f"PATH=/opt/broken:$PATH {INIT} --no-tpm --address localhost:{one.port} --member alice", code=1)
+    words, = (line for line in shown.splitlines() if line.startswith("Words"))
+    assert "ceremony start treasury" in shown and f"run: sudo {INIT} --keep-identity" in shown
+    assert words in one.run(f"{INIT} --keep-identity")
+    assert one.get("/info", one.invitation("alice"))[0] == 200
+
+
 def test_a_trial_that_holds_a_key_is_stopped_only_on_request_and_its_tokens_end(one, instance):
     one.run("umask 022; /opt/lib/renclave/make-token")
     token = one.run("renclave token create old --role seed --file /var/lib/renclave/tokens").strip()

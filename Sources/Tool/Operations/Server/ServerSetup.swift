@@ -53,10 +53,12 @@ package struct ServerSetup {
         package let gateway: GatewayAddress
         /// The gateway's URL for browsers; nil without a certificate for them.
         package let browserURL: String?
+        /// Why the services don't run. The files are written all the same.
+        package var failedStart: CommandFailure?
     }
 
-    /// Writes all files, and returns when the server's enclave responds. Until it stops the services, a failure changes
-    /// nothing. An enclave in a container has created its own identity, and keeps running.
+    /// Writes all files, and returns when the server's enclave responds, or has failed to start. Until it stops the
+    /// services, a failure changes nothing. An enclave in a container has created its own identity, and keeps running.
     package func run() async throws -> Outcome {
         try ServerFiles.lock(in: session)
         let units = try ServerUnits(in: session)
@@ -82,8 +84,21 @@ package struct ServerSetup {
                 "Note: The address or certificate has changed. Peers need the new \(name).peer, and everyone "
                     + "else needs a new invitation: sudo renclave server invite NAME --renew")
         }
-        if containers == nil { try await units.start() } else { try await units.restartGateway() }
-        return Outcome(machine: machine, gateway: card.address.gateway, browserURL: browserURL)
+        var outcome = Outcome(machine: machine, gateway: card.address.gateway, browserURL: browserURL, failedStart: nil)
+        do {
+            try await start(units)
+        } catch let failure as CommandFailure {
+            outcome.failedStart = failure
+        }
+        return outcome
+    }
+
+    private func start(_ units: ServerUnits) async throws {
+        guard containers == nil else { return try await units.restartGateway() }
+        try units.enable()
+        // The links of the units must outlast a power cut too.
+        sync()
+        try await units.start()
     }
 
     private func install(_ change: ServerChange, for units: ServerUnits) throws(CommandFailure) {
@@ -91,9 +106,6 @@ package struct ServerSetup {
         if identity != .kept { _ = try ServerState.erase(in: ServerFiles.stateDirectory) }
         try ServerFiles.linkDropIn()
         try change.publish()
-        try units.enable()
-        // The links of the units must outlast a power cut too.
-        sync()
     }
 
     private var isRepeated: Bool { identity != .first }

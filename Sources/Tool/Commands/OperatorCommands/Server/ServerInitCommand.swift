@@ -110,9 +110,20 @@ struct ServerInitCommand: ToolCommand {
         setup.invited = member.map { (name: $0, role: Role.member) } + caller.map { (name: $0, role: Role.seed) }
         setup.certificateSource = browsers.source
         let isContainer = ServerInstallation(in: session).isContainer
-        try session.output.lines(page(of: try await setup.run(), isContainer: isContainer).lines)
+        let outcome = try await setup.run()
+        try session.output.lines(page(of: outcome, isContainer: isContainer).lines)
         for line in [""] + warnings + [""] + nextSteps(isContainer: isContainer) { session.output.remark(line) }
+        if let failure = outcome.failedStart { throw explained(failure) }
         return .done
+    }
+
+    private func explained(_ failedStart: CommandFailure) -> CommandFailure {
+        let command = "sudo renclave server init \(name) --keep-identity\(unlocksItself ? " --auto-unlock" : "")"
+        let next = CommandFailure.Detail(
+            label: "next",
+            text: "The words and files above stay valid. Before you take the steps above, fix the cause and run: "
+                + command)
+        return .refused(failedStart.sentence, details: failedStart.details + [next])
     }
 
     private var identity: ServerSetup.Identity {
