@@ -36,7 +36,11 @@ def test_a_change_of_members_at_the_old_release_leads_to_another_update(company,
 
 def test_a_member_forgets_a_release_that_no_one_else_approved(company, newer):
     alice, bob, _, first = *company.people, company.first
+    restart(first)
+    alice.run(first, "unlock", FILE)  # This saves the enclave's attestation in the file.
     company.approve(propose(alice, newer), alice, at=newer)
+    said = alice.run(None, "unlock", FILE, code=1).stderr
+    assert "The gateway can't be reached" in said and "forget" not in said
     restart(first)
     said = alice.run(first, "unlock", FILE, code=1).stderr
     assert "renclave ceremony forget" in said and "--rollback" not in said

@@ -125,12 +125,31 @@ package struct QuorumUnlocking: Sendable {
         guard let document = quorum.document, let parsed = try? AttestationDocument(parsing: document),
             let manifest = parsed.userData.flatMap({ quorum.manifest(withHash: $0) })
         else { throw CommandFailure.noQuorumFile }
-        let key = try await trust(manifest, in: quorum).setupKey(in: document, under: manifest.checked, nonce: nil).key
+        let vouching = try trust(saved: manifest, in: quorum)
+        let key = try await vouching.setupKey(in: document, under: manifest.checked, nonce: nil).key
         let sets = quorum.shareSets(for: manifest.checked)
         let expected = sets.first { $0.identifier == quorum.expectedShares } ?? sets.first
         return Place(
             quorum: quorum, manifest: manifest, shareSet: expected, key: key, received: 0,
             attestedAt: Int64(clamping: parsed.timestamp))
+    }
+
+    /// A document for an earlier manifest may be left from an earlier unlock, and then says nothing about the enclave.
+    /// So an objection to it must not advise the member to drop a protection.
+    private func trust(
+        saved manifest: ApprovedManifest, in quorum: QuorumFile
+    ) throws(CommandFailure) -> EnclaveVouching {
+        do throws(CommandFailure) {
+            return try trust(manifest, in: quorum)
+        } catch {
+            guard manifest.checked.nonce < quorum.newest.checked.nonce else { throw error }
+            throw CommandFailure.failed(
+                "The gateway can't be reached, and the quorum file only has an enclave's attestation for the earlier "
+                    + "manifest \(manifest.checked.nonce), which you no longer accept. No share was sent.",
+                hint: "Run this command again once the gateway is up. If only another member can reach it, have them "
+                    + "run renclave unlock and send you their file. If the members have abandoned a release, see "
+                    + "docs/operating/upgrade.md.")
+        }
     }
 
     /// A program that this member approved or used before is trusted as it is. Any other must be a trusted release: the
