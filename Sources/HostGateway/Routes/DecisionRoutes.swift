@@ -238,7 +238,8 @@ extension InboxEntry {
                 .requestClosed,
                 message: "This request can no longer be approved: the rules have changed, its enclave run isn't "
                     + "responding or has lost the budget grant, or another request has replaced it.",
-                hint: "the caller must send the request again; then approve the new entry in renclave inbox")
+                hint: "a running signer asks again by itself, but any other caller must retry; then approve the "
+                    + "request that renclave inbox lists")
         }
     }
 }

@@ -90,7 +90,7 @@ def test_new_rules_make_entries_stale_and_one_whose_text_stays_opens_again_with_
     office.load(**RECEIVER)  # it also removes a rule
     assert [office.inbox[each]["state"] for each in (old, kept)] == ["stale", "stale"]
     refused = office.trial.run(office.instance.url, f"renclave inbox approve {old} --as alice --yes", 1)
-    assert "rules have changed" in refused.stderr
+    assert "rules have changed" in refused.stderr and "A running signer asks again by itself" in refused.stderr
     assert office.ask(named) != old
     office.wallet.call("/sign", **other)
 

@@ -123,6 +123,13 @@ struct InboxApproveCommand: ToolCommand {
         {
             return try reportEarlierApproval(of: entry, by: member.name, in: session)
         }
+        guard entry.state != .stale else {
+            throw CommandFailure.failed(
+                "This request can't be approved now: since it was made, the rules have changed, the enclave has "
+                    + "restarted, gone down or lost the budget grant, or the caller has replaced or withdrawn it.",
+                hint: "A running signer asks again by itself if the payment still needs approvals. Any other caller "
+                    + "must retry. Then run: renclave inbox")
+        }
         try decision.show(entry, whole: reading.whole, under: manifest, in: session)
         let receiver = entry.text.recipientFingerprint
         guard !decision.yes || receiver == nil || recipient.recipient != nil else {
