@@ -137,14 +137,19 @@ def test_an_equal_outflow_that_the_quorum_has_signed_hides_no_deposit(any_watch)
 
 
 @pytest.mark.both_stores
-def test_an_equal_outflow_hides_no_deposit_if_it_was_signed_before_the_watch_and_mined_days_later(watch):
+def test_an_equal_outflow_hides_no_deposit_if_a_named_wallet_signed_it_before_the_watch_and_it_is_mined_late(watch):
     def round_on_day(day):
         ledger.finalize()
         watch.node.chain.blocks[watch.node.chain.finalized].time += day * DAY
         watch.time.run("deposit-addresses")
         watch.time.run("deposits", DAY)
 
-    ledger, business = watch.start().ledger, watch.business
+    ledger, business = watch.ledger, watch.business
+    rules = json.loads((business.trial.home / "rules.json").read_text())
+    named = {"name": "second", "seed_type": "deposit", "seed_data": "2"}
+    business.trial.write("rules.json", rules | {"wallets": [*rules["wallets"], named]})
+    business.change_rules()
+    watch.start()
     address = business.deposit_address(2)
     ledger.deposit(address, coins=1)
     wallet = business.members.caller(business.instance, seed_type="deposit", seed_data="2")
