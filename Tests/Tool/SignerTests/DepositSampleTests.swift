@@ -15,13 +15,17 @@ import Testing
 
 @Suite("A stored journal with deposits")
 struct DepositSampleTests {
-    @Test("format 41 opens with its deposits, books, position and imported sweep")
-    func opens() throws {
+    private func sample() throws -> Records {
         let folder = URL(filePath: #filePath).deletingLastPathComponent()
         let file = folder.appending(path: "../../Vectors/files/41/signer/payments.sqlite").standardized
         let database = try SQLiteDatabase(withoutLog: file.path).copied()
         try JournalMigration.run(on: database)
-        let records = Records(database: database)
+        return Records(database: database)
+    }
+
+    @Test("format 41 opens with its deposits, books, position and imported sweep")
+    func opens() throws {
+        let records = try sample()
         #expect(try records.watchedSeedType() == "deposit" && records.watch()?.highest == 4)
         #expect(try records.wallets(on: .ethereum, positions: 0..<9).map(\.number) == [1, 2, 3, 4])
 
@@ -35,8 +39,28 @@ struct DepositSampleTests {
         let swept = all[0].holding
         let position = try ScanPosition(stored: #require(try records.scan(of: swept.chain)))
         #expect(position.last.number >= all[5].deposit.block && position.tokens[swept.token.bytes]?.readCount == 4)
-        #expect(try records.loggedSweeps(from: swept.address, on: swept.chain).count == 1)
+        let hashes: [String] = try records.database.run("SELECT hash FROM logged_sweeps").map { try $0["hash"] }
+        #expect(try records.loggedSweeps(from: swept.address, on: swept.chain, including: Set(hashes)).count == 1)
         let events = try records.events(after: 0, limit: 1000).map(\.reported)
         #expect(events.filter { $0.type == "deposit.swept" }.map(\.deposit) == [all[0].deposit.id.description])
+    }
+
+    @Test("it no longer reads an imported sweep, or a transaction that has ended for the token")
+    func history() throws {
+        let records = try sample()
+        let holding = try records.deposits(DepositSelection())[0].holding
+        let ofOtherToken = TokenHolding(chain: holding.chain, address: holding.address, token: holding.address)
+        let call = RecoveredSignature {
+            $0.chainID = holding.chain.id
+            $0.from = holding.address.description
+            $0.transaction = holding.chain.text(of: [UInt8](repeating: 7, count: 32))
+        }
+        try records.add(otherTransactions: [OtherSignature(call, kind: .other)])
+        try records.noteEnd(of: #require(try records.otherTransactions(of: [holding]).first), by: 1)
+        #expect(try records.otherTransactions(of: [holding, ofOtherToken]).map(\.holding) == [ofOtherToken])
+
+        try records.database.run("UPDATE logged_sweeps SET body = 'unreadable'")
+        #expect(try records.otherTransactions(of: [holding]).isEmpty)
+        #expect(try records.loggedSweeps(from: holding.address, on: holding.chain, including: []).isEmpty)
     }
 }

@@ -84,23 +84,28 @@ extension ChainService {
     /// As the journal has it.
     func record(of holding: TokenHolding) async throws -> HoldingRecord {
         try await context.journal.read { records in
-            let logged = try records.loggedSweeps(from: holding.address, on: holding.chain)
+            let payments = try Self.payments(of: holding, in: records)
+            let text = { (id: TransactionID) in holding.chain.text(of: id) }
+            let pending = try records.otherTransactions(of: [holding]).filter { $0.missingAt == nil }
+            let others = Set(pending.map { text($0.id) })
+            let withoutAmount = payments.filter { $0.transfer == nil }.flatMap { $0.attempts.compactMap { $0.id } }
+            let logged = try records.loggedSweeps(
+                from: holding.address, on: holding.chain, including: others.union(withoutAmount.map(text)))
             var record = HoldingRecord(book: try records.book(of: holding))
             record.unimported = logged.filter { !$0.isImported }.map(\.signature)
             // An engine learns the fate of a sweep's transactions sooner.
-            let ofSweeps = Set(logged.map(\.signature.transaction))
-            record.hasOtherTransaction = try records.otherTransactions(of: [holding]).contains {
-                $0.missingAt == nil && !ofSweeps.contains(holding.chain.text(of: $0.id))
-            }
-            guard let account = try records.account(of: holding) else { return record }
-            let recent: [Payment<Family>] = try records.latestPayments(of: account.number, limit: Self.mostPayments)
-            let open: [Payment<Family>] = try records.openPayments(of: account.number)
-            let older = open.filter { $0.key < recent.first?.key ?? 0 }
-            record.payments = try (older + recent).compactMap {
-                try Self.payment($0, of: holding, logged: logged, in: records)
-            }
+            record.hasOtherTransaction = !others.isSubset(of: logged.map(\.signature.transaction))
+            record.payments = try payments.compactMap { try Self.payment($0, of: holding, logged: logged, in: records) }
             return record
         }
+    }
+
+    /// The recent ones and the open ones of its address, the oldest first.
+    private static func payments(of holding: TokenHolding, in records: Records) throws -> [Payment<Family>] {
+        guard let account = try records.account(of: holding) else { return [] }
+        let recent: [Payment<Family>] = try records.latestPayments(of: account.number, limit: mostPayments)
+        let open: [Payment<Family>] = try records.openPayments(of: account.number)
+        return open.filter { $0.key < recent.first?.key ?? 0 } + recent
     }
 
     /// nil unless it moves the holding's token.
