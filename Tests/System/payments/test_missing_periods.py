@@ -151,3 +151,19 @@ def test_a_payment_is_signed_again_if_the_sign_call_takes_its_nonce_for_another_
     with payer.mining():
         payer.reaches("row", "mined")
     assert payer.paid() == [5, 10**17]
+
+
+def test_a_restart_does_not_forget_a_nonce_of_the_sign_call(payer):
+    transaction = {"chainId": CHAIN_ID, "nonce": 0, "to": ANN, "value": "5", "gas": 21000, "gasPrice": 50 * GWEI}
+    request = {"chain": "ethereum", "transaction": transaction, "payment_id": "other"}
+    signed = payer.start().signer.ask("sign", request)[1]
+    payer.restart()
+    payer.passes_log()
+    payer.restart()
+    with payer.time.passing():  # The payment first leaves that nonce to the program.
+        payer.order("row", "0.1 ETH")
+        payer.reaches("row", "sent")
+    payer.node.mine(decoded(signed["signed_transaction"]))
+    with payer.mining():
+        payer.reaches("row", "mined")
+    assert payer.paid() == [5, 10**17]

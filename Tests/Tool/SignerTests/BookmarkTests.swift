@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
+import Intent
 import LogGaps
 import Testing
 import TextFormats
@@ -47,6 +49,30 @@ private struct Follower {
         try records.storeDoubts(verdicts)
         try records.store(verdicts, at: Moment(milliseconds: 0))
         return verdicts.map { $0.result.obstacle(isRestored: false)?.reason }
+    }
+
+    /// Reads one signature of the EVM address for each nonce, and stores the bookmark.
+    ///
+    /// - Returns: what the next start imports again.
+    func keep(nonces: Range<UInt64>, id: (UInt64) -> String? = { _ in nil }) throws -> [RecoveredSignature] {
+        let signatures = nonces.map { nonce in
+            RecoveredSignature {
+                $0.chainID = evm.chain.id
+                $0.from = evm.address.description
+                $0.id = id(nonce)
+                $0.nonce = Amount(nonce)
+                $0.transaction = evm.chain.text(of: [UInt8](repeating: UInt8(nonce), count: 32))
+            }
+        }
+        let page = LogExtract(signatures: signatures)
+        var comparison = try LogComparison.all(of: [evm], rows: records.accounts(), caller: "payouts", in: records)[0]
+        comparison.keepRivals(in: page, unknown: try records.unknown(in: page))
+        let verdict = comparison.verdict(
+            on: LogReading(position: .string("end")), after: ImportOutcome(), nonces: NonceEvidence(),
+            accepting: .nothing)
+        try records.store([verdict], at: Moment(milliseconds: 0))
+        let kept = try records.bookmarks(of: [evm], caller: "payouts")[0].bookmark.unmatched
+        return try records.unknown(in: kept).signatures
     }
 }
 
@@ -120,6 +146,26 @@ struct BookmarkTests {
         #expect(try follower.read(for: [follower.solana]) == [asks], "a command without the EVM chain can't end that")
         #expect(try follower.read(nonces: NonceEvidence(explained: [follower.evm])) == [nil, nil])
         #expect(try follower.read(nonces: follower.unexplained) == [nil, nil])
+    }
+
+    @Test("it keeps the signatures that belong to no payment, and still knows those of the sign call")
+    func rivals() throws {
+        let follower = try Follower()
+        try follower.records.recordSignature(of: PaymentID("signed"), claim: [1])
+        let ids: [String?] = ["signed", nil, "of another journal"]
+        let kept = try follower.keep(nonces: 0..<3) { ids[Int($0)] }
+        #expect(kept.map(\.slot) == [0, 1] && kept.map(\.isOfSignCall) == [true, false])
+        #expect(try follower.keep(nonces: 0..<0) == kept)
+    }
+
+    @Test("it keeps only the newest of them, and none whose nonce is final")
+    func oldRivals() throws {
+        let follower = try Follower()
+        #expect(try follower.keep(nonces: 0..<100).count == LogComparison.mostRivals)
+        try follower.records.database.run(
+            "UPDATE accounts SET family = ? WHERE number = ?",
+            [NonceLedger(nodes: [], finalCount: 99), follower.rows[0].number])
+        #expect(try follower.keep(nonces: 100..<101).map(\.slot) == [99, 100])
     }
 
     @Test("each address continues from the one bookmark that an earlier release kept for all of them")

@@ -121,7 +121,7 @@ extension EVMFamily {
             lacksRoomToRise: lacksRoomToRise(unsigned, at: nonce, of: order, after: earlier, quote, book))
     }
 
-    /// The book lacks a logged transaction that is unchecked, and one of the `sign` call after a restart.
+    /// The book lacks a logged transaction that is unchecked, and an old one of the `sign` call after a restart.
     private func mayEqualUnknownTransaction(_ order: Order<Self>, at nonce: Slot, _ book: Book<Self>) -> Bool {
         guard order.id != nil, order.transfer.nonce == nil else { return false }
         return stored.logged.contains(nonce) && book.occupants(of: nonce).isEmpty

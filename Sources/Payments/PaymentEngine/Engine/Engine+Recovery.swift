@@ -55,6 +55,9 @@ extension Engine {
         importCount += 1
         foreignSlots = foreignSlots.filter { [now] in !now.hasReached($0.value.until) }
         dropRequests(forBytesOf: payments)
+        // A reading can repeat an earlier one.
+        let repeated = Set(payments.filter { $0.id == nil }.flatMap { $0.attempts.map { $0.id } })
+        loggedRivals.removeAll { rival in rival.attempts.contains { repeated.contains($0.id) } }
         // A transaction without an ID matters only if it can take a payment's slot.
         for recovered in payments {
             if recovered.id != nil || recovered.attempts.contains(where: { !book.payments(in: $0.slot).isEmpty }) {

@@ -31,7 +31,8 @@ struct Bookmark: Equatable, Sendable {
     var period: ClosedRange<Int64>?
     /// What is missing before the position, and no one has vouched for.
     var gaps: [LogGap] = []
-    /// Earlier releases left entries here that the journal didn't have.
+    /// Entries before the position that the journal didn't have. Each start imports them again. These are the newest
+    /// signatures that belong to no payment, and whose nonce isn't final. Earlier releases left others here too.
     var unmatched = LogExtract()
     var doubt = Doubt()
     /// The archived period that a person has vouched for, while an outage kept the position before it.

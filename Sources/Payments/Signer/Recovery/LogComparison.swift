@@ -36,13 +36,20 @@ enum LogAcceptance: Equatable, Sendable {
 /// One address in a reading of the audit log, from what the journal shows at its start to its ``LogVerdict``. It does
 /// no I/O.
 struct LogComparison: Sendable {
+    /// Of ``Bookmark/unmatched``, which is written with each new position. A pool queues as many for one sender.
+    static let mostRivals = 64
+
     let account: AccountName
     private let stored: StoredBookmark
     private let isNew: Bool
     private let hasGoneBack: Bool
     /// Whether its engine hasn't resumed since the journal went back.
     private let isRestored: Bool
+    /// No payment can take a lower nonce.
+    private let finalCount: Int64
     private var signatureCount: Int64 = 0
+    /// The signatures with a nonce that belong to no payment, the oldest first.
+    private var rivals: [RecoveredSignature]
 
     /// - Parameter rows: those of this signer. Others can share the journal.
     static func all(
@@ -53,19 +60,26 @@ struct LogComparison: Sendable {
         return try zip(accounts, records.bookmarks(of: accounts, caller: caller)).map { account, stored in
             var isNew = stored.bookmark.doubt.isNew
             if case .none = stored { isNew = try byName[account].map(records.hasPayments) != true }
+            // Other chains have no nonces, and a damaged ledger must stop only its own address.
+            let state: AccountState<NonceLedger>? = try? byName[account]?.state()
             return LogComparison(
                 account: account, stored: stored, isNew: isNew,
                 hasGoneBack: hasGoneBack || stored.bookmark.doubt.hasGoneBack,
-                isRestored: byName[account]?.isRestored == true)
+                isRestored: byName[account]?.isRestored == true, finalCount: state?.family.finalCount ?? 0)
         }
     }
 
-    private init(account: AccountName, stored: StoredBookmark, isNew: Bool, hasGoneBack: Bool, isRestored: Bool) {
+    private init(
+        account: AccountName, stored: StoredBookmark, isNew: Bool, hasGoneBack: Bool, isRestored: Bool,
+        finalCount: Int64
+    ) {
         self.account = account
         self.stored = stored
         self.isNew = isNew
         self.hasGoneBack = hasGoneBack
         self.isRestored = isRestored
+        self.finalCount = finalCount
+        rivals = stored.bookmark.unmatched.signatures
     }
 
     /// As the journal has it.
@@ -79,6 +93,15 @@ struct LogComparison: Sendable {
     /// - Parameter page: new entries, also of other addresses.
     mutating func count(_ page: LogExtract) {
         signatureCount += Int64(page.signatures.count(where: account.hasSigned))
+    }
+
+    /// An engine has such signatures only in memory, until a payment takes their nonce. So the bookmark keeps them.
+    ///
+    /// - Parameter unknown: what the journal lacks of the page. The `sign` call's signatures have no ID there.
+    mutating func keepRivals(in page: LogExtract, unknown: LogExtract) {
+        let withoutID = Set(unknown.signatures.filter { $0.id == nil }.map(\.transaction))
+        let new = page.signatures.filter { account.hasSigned($0) && withoutID.contains($0.transaction) }
+        rivals = Array((rivals + new).suffix(Self.mostRivals))
     }
 
     /// - Parameters:
@@ -131,7 +154,8 @@ struct LogComparison: Sendable {
 
     private func bookmark(after reading: LogReading, accepting acceptance: LogAcceptance) -> Bookmark {
         var next = bookmark
-        next.unmatched = LogExtract()
+        let open = rivals.filter { rival in rival.slot.map { $0 >= finalCount } ?? false }
+        next.unmatched = LogExtract(signatures: open)
         next.acceptedArchive = nil
         next.signatureCount += signatureCount
         next.advance(over: reading)

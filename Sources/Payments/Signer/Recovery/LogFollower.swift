@@ -132,7 +132,10 @@ struct LogFollower {
     ) async throws -> ([(LogComparison, LogReading?)], LogExtract) {
         var (rest, unknown) = (comparisons, LogExtract())
         var read: [(LogComparison, LogReading?)] = []
-        for each in rest { unknown.append(try await importer.unknown(in: each.bookmark.unmatched)) }
+        // Once in a term is enough, because an engine keeps them.
+        for each in rest where readings.status.reports?.covers(each.account) != true {
+            unknown.append(try await importer.unknown(in: each.bookmark.unmatched))
+        }
         while let first = rest.first {
             let position = first.bookmark.position
             var group = rest.filter { $0.bookmark.position == position }
@@ -140,8 +143,12 @@ struct LogFollower {
             let caller = payments.caller.isEmpty ? nil : payments.caller
             let accounts = group.map(\.account)
             let reading = try await log?.read(after: position, of: accounts, caller: caller, copier: copier) { page in
-                unknown.append(try await importer.unknown(in: page))
-                for place in group.indices { group[place].count(page) }
+                let lacking = try await importer.unknown(in: page)
+                unknown.append(lacking)
+                for place in group.indices {
+                    group[place].count(page)
+                    group[place].keepRivals(in: page, unknown: lacking)
+                }
             }
             read += group.map { ($0, reading) }
         }

@@ -45,6 +45,15 @@ struct RivalTests {
         #expect(try signer.lastRequested().gas > plain.lastRequested().gas)
     }
 
+    @Test("a transaction that two readings have shown enters the journal once")
+    func repeatedReading() async throws {
+        let signer = try await EVMSigner()
+        for _ in 0..<2 { _ = try signer.importRival(nil, isOfSignCall: true) }
+        try await signer.wait(seconds: 20)
+        #expect(try await signer.order("invoice", of: 1).state == .sent)
+        #expect(signer.engine?.book.payments(in: 0).count == 2)
+    }
+
     @Test("a payment that a transaction without an ID has replaced stays closed")
     func replacedByHand() async throws {
         let signer = try await EVMSigner()
