@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import LogGaps
 import Testing
 
 @testable import PaymentEngine
@@ -38,18 +39,21 @@ struct StopTests {
         #expect(try await signer.wait(until: "invoice", is: .cancelled).isFinal && signer.gateway.requests.isEmpty)
     }
 
-    @Test("while the log can't be read, a cancellation is recorded once, but isn't reported, and holds up nothing")
-    func logIsUnreadable() async throws {
+    @Test(
+        "while a log can't be read, a cancellation is recorded once, but isn't reported, and holds up nothing",
+        arguments: [false, true])
+    func logIsUnreadable(atPeer: Bool) async throws {
         let signer = try await EVMSigner()
         signer.gateway.failure = frozen
         try await signer.order("invoice", of: 1)
         signer.gateway.failure = nil
-        signer.logReport.failure = "The log is unreadable."
+        signer.logReport.failure = atPeer ? nil : "The log is unreadable."
+        signer.logReport.outages = atPeer ? [.silentPeer("peer")] : []
         #expect(try await signer.cancel("invoice").explains("another journal has paid this ID"))
         #expect(try await signer.order("other", of: 2).state == .sent)
         try await signer.wait(seconds: 120)
         #expect(try signer.payment("invoice").state == .waiting && signer.gateway.stops.count == 1)
-        signer.logReport.failure = nil
+        signer.logReport = LogReport()
         try await signer.wait(until: "invoice", is: .cancelled)
         #expect(try await signer.settle() == [2])
     }
