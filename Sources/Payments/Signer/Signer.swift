@@ -6,7 +6,6 @@ package import GatewayAccess
 import Intent
 import LocalServer
 package import Logging
-import NIOCore
 import Networks
 package import NodeAccess
 import PaymentEngine
@@ -123,7 +122,9 @@ package struct Signer: Sendable {
         announce: @escaping @Sendable (String) throws -> Void
     ) async throws {
         let signer = try await Signer(options, client: client, logger: logger)
-        let (listener, url) = try await signer.listen(on: address)
+        // A signer that has waited for its enclave handles signals already.
+        guard !Task.isShuttingDownGracefully else { return }
+        let (listener, url) = try await address.listen(for: SignerResponder(signer: signer), with: signer.credentials)
         let others = (signer.paymentCalls?.payments.accounts ?? []).map(\.payer).filter { $0.network != .ethereum }
         for payer in signer.rpc.methods.accounts.all.map(\.payer) + others {
             var facts: Logger.Metadata = ["address": "\(payer.address)"]
@@ -178,18 +179,6 @@ package struct Signer: Sendable {
             _ = await payments.readings.firstReport(in: payments.journal.term)
             let reporter = Reporter(terms: calls.terms, gateway: client.gateway, health: nil, logger: logger)
             return try await reporter.reporting(after: gate) { try await body(own) }
-        }
-    }
-
-    private func listen(on address: ListenAddress) async throws -> (Listener<SignerResponder>, url: String) {
-        do {
-            let certificate = credentials.certificate
-            let listener = try await Listener(
-                SignerResponder(signer: self), on: address.socket, tls: { certificate?.current.context })
-            return (listener, "\(certificate == nil ? "http" : "https")://\(address.host):\(listener.port)")
-        } catch let error as IOError {
-            let text = "\(address.host):\(address.socket.port ?? 0)"
-            throw CommandFailure.system("The signer cannot listen on \(text) (--listen)", error.errnoCode)
         }
     }
 

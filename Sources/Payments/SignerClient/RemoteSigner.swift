@@ -17,6 +17,8 @@ import TextFormats
 package struct RemoteSigner: PaymentService {
     /// A check of the longest list is one call, and a payment is several to the node and the gateway.
     private static let timeLimit = Duration.seconds(280)
+    /// What `GET /ready` says while a signer waits for its enclave.
+    package static let waitingStatus = "awaiting_enclave"
     private static let authorityVariable = "RENCLAVE_SIGNER_CA_FILE"
 
     private let address: GatewayAddress
@@ -81,6 +83,23 @@ package struct RemoteSigner: PaymentService {
 
     package func balances() async throws -> BalanceList { try await send(.balances) }
 
+    /// Asks `GET /ready`. It sends no secret, so it accepts any certificate.
+    ///
+    /// - Returns: whether the signer there is still waiting for its enclave; nil without a response.
+    package static func isWaiting(at origin: String) async -> Bool? {
+        guard let address = GatewayAddress(origin) else { return nil }
+        var tls = TLSConfiguration.makeClientConfiguration()
+        tls.certificateVerification = .none
+        tls.trustRoots = .certificates([])
+        let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1024)
+        defer { http.closeIdleConnections() }
+        let request = JSONRequest(SignerCall.ready.path())
+        guard let reply = try? await http.send(request, to: address.origin, tls: tls, within: .seconds(10)) else {
+            return nil
+        }
+        return (try? JSONValue(parsing: reply.body))?.member("status") == .string(waitingStatus)
+    }
+
     /// When its copy of the audit log last had the latest entry, in milliseconds since 1970.
     package func timeOfLogCopy() async throws(CommandFailure) -> Int64 {
         let reply = try await reply(to: JSONRequest(address.path + SignerCall.metrics.path()), within: .seconds(10))
@@ -134,7 +153,7 @@ package struct RemoteSigner: PaymentService {
             let trust = address.isEncrypted ? " To trust a private CA, set \(Self.authorityVariable)." : ""
             throw .failed(
                 "The signer at \(address.text.dropLast(address.path.count)) cannot be reached: \(cause).",
-                hint: "Is the signer running there? It starts only once the enclave is unlocked.\(trust) "
+                hint: "Is the signer running there?\(trust) "
                     + "For a service's log, run: sudo journalctl -e -u 'renclave-signer@*'")
         }
     }

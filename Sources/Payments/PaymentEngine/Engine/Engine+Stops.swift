@@ -34,24 +34,9 @@ package struct LoggedDecision<Chain: ChainTypes>: Sendable {
 extension Engine {
     // MARK: Wishes
 
-    /// It needs no turn, no node and no gateway. A payment that is mined or has ended stays as it is.
+    /// It needs no turn, no node and no gateway.
     mutating func storeCancellation(of key: PaymentKey) {
-        guard let payment = book[key], !payment.isStopped, !payment.isFinal,
-            !payment.attempts.contains(where: { $0.receipt != nil })
-        else { return }
-        withdrawRequests(of: key)
-        book.update(key) { payment in
-            if Family.transactionsExpire {
-                payment.phase = .cancelled(explanation: Payment<Family>.wordsOnCancellation(expires: true))
-            }
-            // The log knows a payment only by its ID.
-            let status: StoredStop.Status = payment.id == nil ? .logged : .wished
-            payment.review.add(stop: StoredStop(.cancel, of: payment.effect, status: status))
-            if payment.isOutdated, let terms = payment.review.corrections.last {
-                payment.review.add(stop: StoredStop(kind: .cancel, terms: terms, status: status))
-            }
-        }
-        schedule.forget(key)
+        if book.storeCancellation(of: key, at: now) { schedule.forget(key) }
     }
 
     mutating func stop(_ payments: [Payment<Family>], as wish: StopWish, from call: CallID) {

@@ -10,18 +10,7 @@ import TextFormats
 extension Engine {
     private static var mostWithdrawalsAtOnce: Int { 500 }
 
-    /// Does nothing unless the inbox may have a request for the payment.
-    mutating func withdrawRequests(of key: PaymentKey) {
-        guard let payment = book[key], payment.id != nil, payment.firstTransaction == nil,
-            payment.refusal?.request != nil || payment.review.exposure != .unseen
-        else { return }
-        book.update(key) { [now] payment in
-            payment.review.withdrawingSince = now
-            guard case .waiting(var refusal?, let continues) = payment.phase else { return }
-            refusal.request = nil
-            payment.phase = .waiting(refusal, continues: continues)
-        }
-    }
+    mutating func withdrawRequests(of key: PaymentKey) { book.withdrawRequests(of: key, at: now) }
 
     mutating func withdrawIfDue() {
         guard !book.withdrawing.isEmpty, withdrawals.isDue(at: now) else { return }
@@ -46,6 +35,21 @@ extension Engine {
         withdrawals.end(hasFailed: ids == nil, at: now)
         for payment in (ids ?? []).compactMap(book.payment(withID:)) where payment.review.withdrawingSince != nil {
             book.update(payment.key) { $0.review.withdrawingSince = nil }
+        }
+    }
+}
+
+extension Book {
+    /// Does nothing unless the inbox may have a request for the payment.
+    mutating func withdrawRequests(of key: PaymentKey, at now: Moment) {
+        guard let payment = self[key], payment.id != nil, payment.firstTransaction == nil,
+            payment.refusal?.request != nil || payment.review.exposure != .unseen
+        else { return }
+        update(key) { payment in
+            payment.review.withdrawingSince = now
+            guard case .waiting(var refusal?, let continues) = payment.phase else { return }
+            refusal.request = nil
+            payment.phase = .waiting(refusal, continues: continues)
         }
     }
 }

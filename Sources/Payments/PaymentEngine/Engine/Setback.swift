@@ -187,7 +187,8 @@ extension SignerError {
             hint: "check the payment's state; do not pay it again under a new ID unless that says it was never paid")
     }
 
-    static func cannotCancel(inState state: StateName) -> SignerError {
+    /// For a payment that is mined, or has ended in another way.
+    package static func cannotCancel(inState state: StateName) -> SignerError {
         cannotCancel("This payment's state is \(state.rawValue)")
     }
 

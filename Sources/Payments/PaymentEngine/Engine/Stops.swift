@@ -212,6 +212,38 @@ extension Payment {
     }
 }
 
+extension Book where Chain: ChainFamily {
+    /// - Returns: false for a payment that is stopped, mined or has ended, which stays as it is.
+    @discardableResult
+    mutating func storeCancellation(of key: PaymentKey, at now: Moment) -> Bool {
+        guard let payment = self[key], !payment.isStopped, !payment.isFinal,
+            !payment.attempts.contains(where: { $0.receipt != nil })
+        else { return false }
+        withdrawRequests(of: key, at: now)
+        update(key) { payment in
+            if Chain.transactionsExpire {
+                payment.phase = .cancelled(explanation: Payment<Chain>.wordsOnCancellation(expires: true))
+            }
+            // The log knows a payment only by its ID.
+            let status: StoredStop.Status = payment.id == nil ? .logged : .wished
+            payment.review.add(stop: StoredStop(.cancel, of: payment.effect, status: status))
+            if payment.isOutdated, let terms = payment.review.corrections.last {
+                payment.review.add(stop: StoredStop(kind: .cancel, terms: terms, status: status))
+            }
+        }
+        return true
+    }
+}
+
+extension Step {
+    /// Only stores the cancellations, for an account that has no engine. The next one finishes them, as after a crash.
+    package init(cancelling payments: [Payment<Family>], at now: Moment) {
+        var book = Book<Family>(payments, nextKey: 0)
+        for payment in payments { book.storeCancellation(of: payment.key, at: now) }
+        self.init(account: nil, payments: book.takeChanges { _ in false }, rejectedLists: [], actions: [])
+    }
+}
+
 extension Refusal {
     /// Marks a row that its file no longer has.
     package static let lostRow = Refusal(

@@ -231,6 +231,11 @@ package final class Journal: Sendable {
         if let descriptor { folder?.unlock(descriptor) }
     }
 
+    /// Gives up all claims, so that another journal in this process can make them.
+    package func releaseAll() {
+        for descriptor in locks.withLock({ exchange(&$0, with: [:]) }).values { folder?.unlock(descriptor) }
+    }
+
     private static func lockName(of address: Address, on chain: ChainName) -> String { "\(chain.id)-\(address)" }
 
     /// Takes a lock that ends with the present term.

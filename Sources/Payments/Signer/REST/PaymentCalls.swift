@@ -151,7 +151,7 @@ extension ConfirmedAddress {
 
 /// The signer inside a command. Its errors are those that a running signer's client gets.
 struct OwnSigner: PaymentService {
-    let calls: PaymentCalls
+    let calls: any PaymentService
     let monitor: Monitor
 
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment {
@@ -200,7 +200,7 @@ struct OwnSigner: PaymentService {
         try await make(.recover) { try await calls.recover(step) }
     }
 
-    func balances() async throws -> BalanceList { try await make(.balances, calls.balances) }
+    func balances() async throws -> BalanceList { try await make(.balances) { try await calls.balances() } }
 
     private func make<Value>(_ call: SignerCall, _ work: () async throws -> Value) async throws -> Value {
         try await monitor.watch(call.label, work).mapError(SignerRefusal.init).get()

@@ -3,7 +3,9 @@
 
 import Contract
 import LocalServer
+import NIOCore
 import NIOHTTP1
+import Session
 import SignerAPI
 
 typealias SignerRequest = Request<SignerHead>
@@ -59,6 +61,22 @@ struct SignerResponder: Responder {
 
     func answer(_ request: SignerRequest) async -> Response { await signer.answer(request) }
     func refusal(_ cause: RequestError, on head: SignerHead?) -> Response { signer.refusal(cause, on: head?.route) }
+}
+
+extension ListenAddress {
+    /// - Returns: also the URL without its path.
+    func listen<Handler: Responder>(
+        for handler: Handler, with credentials: SignerCredentials
+    ) async throws -> (Listener<Handler>, url: String) {
+        do {
+            let certificate = credentials.certificate
+            let listener = try await Listener(handler, on: socket, tls: { certificate?.current.context })
+            return (listener, "\(certificate == nil ? "http" : "https")://\(host):\(listener.port)")
+        } catch let error as IOError {
+            let text = "\(host):\(socket.port ?? 0)"
+            throw CommandFailure.system("The signer cannot listen on \(text) (--listen)", error.errnoCode)
+        }
+    }
 }
 
 extension SlowDown {

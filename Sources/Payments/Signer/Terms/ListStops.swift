@@ -310,7 +310,7 @@ struct ListStops: Sendable {
 }
 
 extension CancelledRow {
-    fileprivate init(_ payment: ReportedPayment) {
+    init(_ payment: ReportedPayment) {
         self.init()
         id = payment.id
         outcome = Outcome(of: payment)

@@ -57,11 +57,17 @@ struct WrittenPayment: Sendable {
 
     /// The same, whatever has become of that payment.
     func hasWords(of report: PaymentReport, from sender: JSONNode?, among payments: Payments) -> Bool {
+        guard let served = payments.chains.first(where: { $0.owns(report.account) }),
+            sender != nil || served.context.payers[0].address == report.account.sender
+        else { return false }
+        return hasWords(of: report, fromAnyOr: sender)
+    }
+
+    /// The same, but without the field `from`, any sender fits.
+    func hasWords(of report: PaymentReport, fromAnyOr sender: JSONNode?) -> Bool {
         let (summary, account) = (report.payment.summary, report.account)
-        guard let served = payments.chains.first(where: { $0.owns(account) }),
-            chain.map({ (try? $0.string()).flatMap(ChainName.init) == account.chain }) ?? true,
-            (sender.map { try? account.chain.network.address(in: $0) } ?? served.context.payers[0].address)
-                == account.sender,
+        guard chain.map({ (try? $0.string()).flatMap(ChainName.init) == account.chain }) ?? true,
+            sender.map({ (try? account.chain.network.address(in: $0)) == account.sender }) ?? true,
             let text = try? to.string(), let amount = (try? amount.string()).flatMap(Self.plain)
         else { return false }
         let address = try? account.chain.network.address(in: to).description

@@ -121,7 +121,7 @@ struct PaymentsCancelCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let payment = try await signer.withClient(in: session) { client in
+        let payment = try await signer.withClient(onlyCancels: true, in: session) { client in
             do {
                 if !yes { for line in try await client.show(id).page(advice: nil) { session.output.remark(line) } }
                 try Confirmation.ask("Cancel this payment?", isGiven: yes, in: session)

@@ -166,7 +166,8 @@ struct SendCommand: ToolCommand {
         let marked = try list.unclearColumns == nil ? [] : withOptions(list.exempting { _ in true }).rows
         if marked.isEmpty { try requireClearColumns(of: list, in: session) }
         do {
-            return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) { client in
+            return try await signer.withClient(waiting: .total(.seconds(timeout)), onlyCancels: cancel, in: session) {
+                client in
                 if !marked.isEmpty {
                     let checked = try await client.check(marked, from: from).response.payments
                     let paid = Set(zip(marked, checked).filter { $0.1.payment?.state == .mined }.map { $0.0.number })

@@ -65,8 +65,10 @@ struct SignerAccessOptions: ParsableArguments {
     }
 
     /// Provides a client, and puts the signer's refusals into words.
+    ///
+    /// - Parameter onlyCancels: then the client also works while the enclave is locked or out of reach.
     func withClient<Value>(
-        waiting limit: NodePatience.Limit = .standstill, in session: CommandSession,
+        waiting limit: NodePatience.Limit = .standstill, onlyCancels: Bool = false, in session: CommandSession,
         _ body: (SignerClient) async throws -> Value
     ) async throws -> Value {
         let patience = session.patience(limit)
@@ -79,10 +81,21 @@ struct SignerAccessOptions: ParsableArguments {
                     "Note: With these options, this command has its own signer, and doesn't use "
                         + "\(SignerURLOptions.variable).")
             }
-            let options = try await options(waiting: patience.waiting, in: session)
+            var options = try self.options(waiting: patience.waiting, in: session)
             let logger = try Self.logger(in: session)
-            return try await access.withClient(in: session) { client in
-                try await Signer.withRunning(options, client: client, logger: logger, patience: patience, body)
+            var hasStarted = false
+            do {
+                options.wallets = try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session)
+                return try await access.withClient(in: session) { client in
+                    try await Signer.withRunning(options, client: client, logger: logger, patience: patience) {
+                        hasStarted = true
+                        return try await body($0)
+                    }
+                }
+            } catch let failure as CommandFailure where onlyCancels && !hasStarted && failure.status != .misuse {
+                guard options.mayHavePayments, let cause = await access.outage(in: session) else { throw failure }
+                session.output.remark("Note: \(cause) This command uses only the journal.")
+                return try await Signer.withoutEnclave(options, logger: logger, patience: patience, body)
             }
         } catch let refusal as SignerRefusal {
             throw failure(refusal)
@@ -117,15 +130,14 @@ struct SignerAccessOptions: ParsableArguments {
         return node.repeated + given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
     }
 
-    private func options(waiting: NodeWaiting, in session: CommandSession) async throws -> SignerOptions {
+    /// All but the wallet, whose name needs the enclave.
+    private func options(waiting: NodeWaiting, in session: CommandSession) throws -> SignerOptions {
         let missing = CommandFailure.misuse(
             "Specify a running signer, or a node and a wallet.",
             hint: "Set \(SignerURLOptions.variable), and omit all node, wallet, caller and journal options. Or add "
                 + "--node URL and --wallet FILE. To start a signer: sudo renclave service --node CHAIN")
         guard namesWallet else { throw missing }
-        var options = SignerOptions(
-            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
-            clock: SystemClock())
+        var options = SignerOptions(wallets: [], clock: SystemClock())
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, waiting: waiting, in: session)

@@ -112,30 +112,51 @@ struct SignerCommand: ToolCommand {
     }
 
     private func serve(on clock: any SignerClock, in session: CommandSession) async throws {
-        var reloader = await Reloader(in: session)
+        let reloader = await Reloader(in: session)
         guard let address = ListenAddress(listen) else {
             throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
         }
         try credentials.check(address, in: session)
-        let options = try await options(on: clock, with: &reloader, in: session)
-        let tokenFile = credentials.tokenFile
-        let logger = try Self.logger(in: session)
-        try await access.withClient(in: session) { [reloader] client in
-            try await Signer.run(options, on: address, client: client, reloader: reloader, logger: logger) { url in
-                let shown = tokenFile == nil ? options.token.map { "\($0)/" } : "TOKEN/"
-                try session.output.lines(["\(url)/\(shown ?? "")"])
-                if let tokenFile { session.output.remark("Replace TOKEN with the contents of \(tokenFile.quoted).") }
+        let (token, logger) = (try credentials.temporaryToken(), try Self.logger(in: session))
+        let announce: @Sendable (String) throws -> Void = { [tokenFile = credentials.tokenFile] url in
+            let shown = tokenFile == nil ? token.map { "\($0)/" } : "TOKEN/"
+            try session.output.lines(["\(url)/\(shown ?? "")"])
+            if let tokenFile { session.output.remark("Replace TOKEN with the contents of \(tokenFile.quoted).") }
+        }
+        @Sendable func start(
+            on address: ListenAddress, announce: @escaping @Sendable (String) throws -> Void
+        )
+            async throws
+        {
+            var reloader = reloader
+            let sources = try await wallets.derived.read(after: wallets.words, through: access, in: session)
+            let options = try self.options(for: sources, token: token, on: clock, with: &reloader, in: session)
+            try await access.withClient(in: session) { [reloader] client in
+                try await Signer.run(
+                    options, on: address, client: client, reloader: reloader, logger: logger, announce: announce)
             }
+        }
+        do {
+            try await start(on: address, announce: announce)
+        } catch let failure as CommandFailure where failure.status != .misuse {
+            // Otherwise a waiting payment would be signed after the unlock, before anyone could cancel it.
+            var ownReloader = await Reloader(in: session)
+            let options = try self.options(for: [], token: token, on: clock, with: &ownReloader, in: session)
+            guard options.mayHavePayments, await access.outage(in: session) != nil else { throw failure }
+            logger.warning("cannot start yet", metadata: ["error": "\(failure.sentence)"])
+            try await Signer.awaitEnclave(
+                options, on: address, reloader: ownReloader, logger: logger,
+                outage: { await access.outage(in: session) }, announce: announce,
+                then: { try await start(on: $0) { _ in } })
         }
     }
 
     private func options(
-        on clock: any SignerClock, with reloader: inout Reloader, in session: CommandSession
-    ) async throws -> SignerOptions {
+        for wallets: [WalletSource], token: String?, on clock: any SignerClock, with reloader: inout Reloader,
+        in session: CommandSession
+    ) throws -> SignerOptions {
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
-        var options = SignerOptions(
-            wallets: try await wallets.derived.read(after: wallets.words, through: access, in: session),
-            token: try credentials.temporaryToken(), clock: clock)
+        var options = SignerOptions(wallets: wallets, token: token, clock: clock)
         try credentials.load(into: &options.credentials, with: &reloader, in: session)
         options.path = firstPath
         options.count = count
