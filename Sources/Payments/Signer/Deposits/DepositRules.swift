@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ChainNaming
+package import ChainNaming
 import DepositBook
 import Intent
 import Networks
 import QuotedText
 import RuleAnalysis
-import Rules
+package import Rules
 import Session
 import TextFormats
 
@@ -110,6 +110,11 @@ extension Currency {
 }
 
 extension SigningRules {
+    /// Whether a signer with this caller finds a seed type to watch on the chain.
+    package func hasDepositRule(for caller: String, on chain: ChainName) -> Bool {
+        !DepositRules.seedTypes(in: self, names: ChainNames(names, rules: rules, on: chain), caller: caller).isEmpty
+    }
+
     /// The rules under which this caller pays the quorum's own wallets on a chain, without approvals.
     fileprivate func payments(by caller: String, on chain: ChainName) -> [Rule] {
         rules.filter { rule in

@@ -132,10 +132,12 @@ package struct ServiceChange {
     }
 
     /// Gives the files their names, starts the service with them, and lets it start with the machine.
-    package func apply(listeningOn port: UInt16) async throws {
+    ///
+    /// - Parameter isWaiting: whether the signer there still waits for its enclave; nil without a response.
+    package func apply(listeningOn port: UInt16, isWaiting: () async -> Bool?) async throws {
         let wasWanted = try unit.isWanted()
         for file in staged { try file.new.publish(replacing: true) }
-        guard let log = try await unit.restart(on: port) else { return try unit.run("enable") }
+        guard let log = try await unit.restart(on: port, isWaiting: isWaiting) else { return try unit.run("enable") }
         for file in staged {
             // The path is copied for the call.
             if let old = file.old { try old.publish(replacing: true) } else { unsafe unlink(file.new.path) }

@@ -52,22 +52,37 @@ package struct SignerUnit {
             hint: "If that is a signer for \(files.caller), stop it. Otherwise add --listen 127.0.0.1:PORT.")
     }
 
-    /// Restarts it, and waits until it listens, which it does only after all its checks. A call to the port could
-    /// reach another program instead.
+    /// Restarts it, and waits until it listens and has passed all its checks. A call to the port alone could reach
+    /// another program.
     ///
-    /// - Returns: nil once it's ready. Otherwise it's stopped, and this is the end of its log.
-    func restart(on port: UInt16) async throws -> [String]? {
+    /// - Parameter isWaiting: whether the signer there still waits for its enclave; nil without a response.
+    /// - Returns: nil once it's ready. Otherwise it's stopped, and this is systemctl's error and the end of its log.
+    func restart(on port: UInt16, isWaiting: () async -> Bool?) async throws -> [String]? {
         let began = Int(Date().timeIntervalSince1970)
-        if (try? run("restart")) != nil, try await getsReady(on: port) { return nil }
+        let refusal = refusalOfRestart()
+        if refusal.isEmpty, try await getsReady(on: port, isWaiting: isWaiting) { return nil }
         try run("stop")
-        return try await log(since: began)
+        return try await refusal + log(since: began)
     }
 
-    private func getsReady(on port: UInt16) async throws -> Bool {
+    /// Empty if the process runs. The cause is in systemctl's first line, and its last only names a log.
+    private func refusalOfRestart() -> [String] {
+        do {
+            try SystemProgram("systemctl", "restart", files.unit).run()
+            return []
+        } catch {
+            let lines = error.details.split(whereSeparator: \.isNewline).prefix(5).map(String.init)
+            return (lines.isEmpty ? [error.cause] : lines).map { "systemctl: \($0)" }
+        }
+    }
+
+    private func getsReady(on port: UInt16, isWaiting: () async -> Bool?) async throws -> Bool {
         let deadline = ContinuousClock.now + Self.patience
         let process = try property("MainPID")
         while process != "0", ContinuousClock.now < deadline, try property("MainPID") == process {
-            if !Self.sockets(listeningOn: port).isDisjoint(with: Self.sockets(of: process)) { return true }
+            let listens = !Self.sockets(listeningOn: port).isDisjoint(with: Self.sockets(of: process))
+            // This command has just reached the enclave, so a signer that waits for it has wrong settings.
+            if listens, let waits = await isWaiting() { return !waits }
             try await Task.sleep(for: .milliseconds(300))
         }
         return false

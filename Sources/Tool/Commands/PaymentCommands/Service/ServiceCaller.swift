@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Intent
@@ -13,6 +14,7 @@ import QuotedText
 import RuleAnalysis
 import Rules
 import Session
+import Signer
 import TextFormats
 
 /// The caller whose profile becomes a service. Use it only with the permissions of the profile's owner.
@@ -115,11 +117,16 @@ struct ServiceCaller {
     }
 
     /// The signer checks the rest when it starts, but this mistake isn't worth a restart.
-    func requireDepositRule(in rules: SigningRules) throws(CommandFailure) {
-        guard !rules.rules.contains(where: { $0.callers.names.contains(key.name) && !$0.wallets.seedTypes.isEmpty })
-        else { return }
+    ///
+    /// - Parameter chains: nil stands for a node that doesn't name its chain, which only the signer can judge.
+    func requireDepositRule(on chains: [ChainName?], in rules: SigningRules) throws(CommandFailure) {
+        let mayWatch = chains.contains { chain in
+            guard let chain else { return true }
+            return rules.hasDepositRule(for: key.name, on: chain)
+        }
+        guard !mayWatch else { return }
         throw .failed(
-            "No deposit rule lets \(key.name) sweep a token. Nothing was changed.",
+            "No deposit rule lets \(key.name) sweep a token on the service's chains. Nothing was changed.",
             hint: "Members can add one with renclave rules add deposits. See docs/guides/deposits.md.")
     }
 

@@ -12,6 +12,7 @@ import Operations
 import QuotedText
 import Rules
 import Session
+import SignerClient
 
 /// `renclave service`
 struct ServiceCommand: ToolCommand {
@@ -79,7 +80,9 @@ struct ServiceCommand: ToolCommand {
             session.output.remark("Note: The service continues with the payments that you have sent so far.")
         }
         session.output.remark("Starting \(files.unit).")
-        try await change.apply(listeningOn: plan.endpoint.port)
+        try await change.apply(listeningOn: plan.endpoint.port) { [origin = plan.endpoint.origin] in
+            await RemoteSigner.isWaiting(at: origin)
+        }
         let url = plan.endpoint.localOrigin.map { "\($0)/\(token)/" }
         try await owner.acting { try caller.link.write(url) }
         try show(plan, of: files, link: url == nil ? nil : caller.link.path, for: owner, in: session)
@@ -118,12 +121,12 @@ struct ServiceCommand: ToolCommand {
         let gateway = caller.gateway(of: earlier)
         let access = try caller.access(to: gateway, with: earlier, of: files)
         let rules = try await caller.rules(through: access)
-        if options.depositsSince != nil { try caller.requireDepositRule(in: rules) }
         let inputs = try ServiceInputs(options, in: session)
         let settings = try inputs.request.applied(to: earlier, of: files, permitted: caller.wallets(in: rules))
         let endpoint = try ServiceEndpoint(checking: settings, in: session)
         let names = settings.wallets.filter { Names.KnownWallet.isName($0) && !MemberFiles.exists(files.path(of: $0)) }
         let chains = ServiceRequest.nodes(in: settings).map(ServiceRequest.chain(of:))
+        if options.depositsSince != nil { try caller.requireDepositRule(on: chains, in: rules) }
         let addresses = try await caller.addresses(
             of: names, on: chains.map { $0?.network ?? .ethereum }, in: rules, through: access)
         var journal: EarlierJournal?

@@ -101,7 +101,9 @@ struct ServiceOptions: ParsableArguments {
 /// Where a service with some settings listens.
 struct ServiceEndpoint {
     let port: UInt16
-    /// How this machine reaches it; nil if that takes a certificate or crosses a network.
+    /// How this machine reaches it.
+    let origin: String
+    /// The same; nil if that takes a certificate or crosses a network.
     let localOrigin: String?
 
     /// Lets the signer's own code read the settings, as far as it needs no file and no server.
@@ -134,6 +136,7 @@ struct ServiceEndpoint {
         let loopback = ["0.0.0.0": "127.0.0.1", "localhost": "127.0.0.1", "[::]": "[::1]"][host]
         let local: String? = loopback ?? (address.isLoopback ? host : nil)
         self.port = port
+        origin = "\(command.credentials.tlsCert == nil ? "http" : "https")://\(local ?? host):\(port)"
         localOrigin = command.credentials.tlsCert == nil ? local.map { "http://\($0):\(port)" } : nil
     }
 }
