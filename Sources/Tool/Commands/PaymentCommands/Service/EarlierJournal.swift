@@ -21,13 +21,38 @@ struct EarlierJournal {
         guard let path = JournalOptions.usualFolder(in: session) else { return nil }
         let files = JournalFolder(path: path)
         guard files.mayHaveFile, !files.isMoved else { return nil }
-        func isOfService(_ payment: ReportedPayment) -> Bool { served.include(on: payment.chain, from: payment.from) }
-        let unfinished = try await JournalLocation.folder(path).unfinishedPayments()
-        let newest = try JournalReader(at: .folder(path)).list(
-            PaymentSelection(limit: PaymentSelection.limits.upperBound))
-        guard (unfinished + newest.payments).contains(where: isOfService) else { return nil }
+        let journal = try JournalReader(at: .folder(path))
+        guard try !Self.newestPayments(in: nil, of: journal, among: served).isEmpty else { return nil }
         folder = path
-        openIDs = unfinished.filter(isOfService).map { $0.handle ?? "" }
+        let open = try await ReportedPayment.unfinished { selection in
+            try Self.allPayments(in: selection.state, of: journal, among: served)
+        }
+        openIDs = open.map { $0.handle ?? "" }
+    }
+
+    /// The first page that has any of the service's. A rehearsal's payments can fill whole pages before it.
+    private static func newestPayments(
+        in state: StateName?, before start: Int64? = nil, of journal: JournalReader, among served: ServedPayments
+    ) throws -> [ReportedPayment] {
+        var before = start
+        while true {
+            let selection = PaymentSelection(state: state, before: before, limit: PaymentSelection.limits.upperBound)
+            let page = try journal.list(selection).payments
+            let own = page.filter { served.include(on: $0.chain, from: $0.from) }
+            guard own.isEmpty, let last = page.last else { return own }
+            before = last.number
+        }
+    }
+
+    private static func allPayments(
+        in state: StateName?, of journal: JournalReader, among served: ServedPayments
+    ) throws -> [ReportedPayment] {
+        var all: [ReportedPayment] = []
+        while true {
+            let page = try newestPayments(in: state, before: all.last?.number, of: journal, among: served)
+            if page.isEmpty { return all }
+            all += page
+        }
     }
 
     /// The service would either forget such a payment, or send one that its sender has given up.
