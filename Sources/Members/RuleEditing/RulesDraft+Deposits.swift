@@ -69,14 +69,11 @@ extension RulesDraft {
                 rule("\(name), gas", topUp, daily.conditions.filter { ["max_fee", "also"].contains($0.name) }))
         }
         try insert(rules, beforeApprovalsOf: caller, on: network)
-        let gas = daily.token == nil ? "" : " --gas-from \(deposits.gasWallet.shellWord)"
+        // The commands depend on the caller's machine and its signer, which a member who edits the rules doesn't have.
         if daily.token != nil {
-            remarks.append(
-                "Note: Once the rules are active, start watching with: sudo renclave service --deposits-since DAY")
+            remarks.append("Note: To have a signer watch and sweep these deposits, see docs/guides/deposits.md.")
         }
-        remarks.append(
-            "Note: To sweep by hand, run: renclave sweep \(daily.symbol.shellWord) --type "
-                + "\(deposits.seedType.shellWord) --data CUSTOMER --to \(deposits.destination.shellWord)\(gas)")
+        remarks.append("Note: To sweep by hand, see docs/guides/sweeps.md.")
     }
 
     private func requireWallet(_ name: String, on network: Network) throws(CommandFailure) {
