@@ -58,6 +58,8 @@ package struct NextSteps: Equatable, Sendable {
     package let lacksNewShares: Bool
     /// Whether the enclave has no rules because the last ones have expired.
     package let awaitsRenewal: Bool
+    /// One sentence for each chain on which the user's signer reaches no node.
+    package let nodeOutages: [String]
     private let needsBackup: Bool
     /// Whether the page names a step beside the cause of an obstacle.
     private let hasFirstStep: Bool
@@ -66,6 +68,7 @@ package struct NextSteps: Equatable, Sendable {
     package init(in situation: Situation) {
         lacksNewShares = situation.lacksNewShares
         awaitsRenewal = situation.enclave.lacksRules && situation.expiredRules != nil
+        nodeOutages = situation.nodeOutages
         needsBackup = situation.reminders.needsBackup
         hasFirstStep = situation.obstacle?.firstStep != nil
         let tasks = situation.recordTasks + situation.openTasks

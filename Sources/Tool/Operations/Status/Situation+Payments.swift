@@ -25,6 +25,12 @@ package enum UnfinishedPayments: Equatable, Sendable {
 
 extension Situation {
     var paymentTasks: [OpenTask] {
+        guard !nodeOutages.isEmpty else { return tasksOfOpenPayments }
+        let note = "Payments wait, and continue once a node responds. To add another, see docs/operating/nodes.md."
+        return [OpenTask(.people([user.name]), "check your signer's node", nil, note: note)] + tasksOfOpenPayments
+    }
+
+    private var tasksOfOpenPayments: [OpenTask] {
         let owner = OpenTask.Owner.people([user.name])
         switch unfinishedPayments {
         case .ids(let ids):

@@ -63,6 +63,8 @@ package struct Situation: Sendable {
     let now: Moment
     package var reminders = Reminders()
     package var unfinishedPayments = UnfinishedPayments.ids([])
+    /// One sentence for each chain on which the user's signer reaches no node.
+    package var nodeOutages: [String] = []
 
     /// nil unless the user has an invitation to this gateway, and its enclave responds.
     ///

@@ -164,6 +164,7 @@ struct StatusCommand: ToolCommand {
         else { return nil }
         situation.reminders = reminders
         if status.isReady { situation.unfinishedPayments = await UnfinishedPayments(in: session) }
+        if case .atSigner = situation.unfinishedPayments { situation.nodeOutages = await session.nodeOutages() }
         return NextSteps(in: situation)
     }
 

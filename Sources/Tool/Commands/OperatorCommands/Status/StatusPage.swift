@@ -56,7 +56,9 @@ struct StatusPage {
 
     private func addReadiness(with steps: NextSteps?, to rows: inout LabelledLines) {
         let obstacle = steps?.awaitsRenewal == true ? .expiredRules : status.obstacle
-        rows.add("Ready", obstacle == nil ? "yes" : "no")
+        let outages = steps?.nodeOutages ?? []
+        rows.add("Ready", obstacle == nil && outages.isEmpty ? "yes" : "no")
+        for outage in outages { rows.addBelow(TerminalText.printable(outage)) }
         guard let obstacle else { return }
         // The gateway's own checks follow.
         if case .gateway = obstacle { return }

@@ -44,3 +44,23 @@ extension UnfinishedPayments {
         return !folder.mayHaveFile && !folder.isMoved && !MemberFiles.exists(unit.settings)
     }
 }
+
+extension CommandSession {
+    /// One sentence for each chain on which the user's signer reaches no node. Its balances ask each node now.
+    package func nodeOutages() async -> [String] {
+        do {
+            guard let signer = try SignerURLOptions.usual(in: self) else { return [] }
+            let chains = Dictionary(grouping: try await signer.balances().balances, by: \.chain)
+            return chains.sorted { $0.key < $1.key }.compactMap { chain, balances -> String? in
+                let errors = balances.filter { $0.retryAfter == nil }.compactMap(\.error)
+                guard let cause = errors.first, errors.count == balances.count else { return nil }
+                return "Your signer can't pay on \(chain). \(cause)"
+            }
+        } catch {
+            // A node that has never responded hasn't told its chain either.
+            guard let refusal = error as? SignerRefusal, refusal.reason == SignerError.Cause.nodeUnavailable.rawValue
+            else { return [] }
+            return ["Your signer can't pay. \(refusal.sentence)"]
+        }
+    }
+}
