@@ -284,6 +284,10 @@ def test_a_mistyped_id_cancels_nothing_and_a_single_payment_is_corrected_only_on
     assert 'never seen the ID "INV-l", but it has "INV-1"' in clerk.send("--cancel")
     assert payer.signer.ask("lists/cancel", {"dry_run": True, "payments": [
         {"id": "INV-l", "to": "Ann", "amount": "2 ETH"}]})[1]["payments"][0]["outcome"] == "unsigned"
+    clerk.trial.write("May.csv", "id,to,amount\nINV-7,Ben,2.00 ETH\n")
+    assert 'never seen the ID "INV-7", but it has "INV-1"' in clerk.send("--cancel")
+    clerk.send("--cancel --never-sent", 0)
+    assert payer.order("INV-7", "2 ETH", "Ben")["state"] == "cancelled"
     assert 'did you mean "Ann"?' in payer.order("INV-2", to="Anne")["hint"]
     clerk.trial.write("May.csv", "id,to,amount\nINV-1,Ann,3 ETH\n")
     assert "use renclave payments cancel" in clerk.send("--cancel")

@@ -78,7 +78,7 @@ export interface CancelledRow {
   from?: string;
   /** Absent if the signer hasn't received it. */
   payment?: Payment;
-  /** For an ID that the signer has never seen: a payment to the same recipient that you may have meant. */
+  /** For an ID that the signer has never seen: a payment with its recipient or amount that you may have meant. */
   other_id?: string;
 }
 

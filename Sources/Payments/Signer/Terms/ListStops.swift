@@ -239,8 +239,9 @@ struct ListStops: Sendable {
                         row.closure = review.awaitsLog ? .awaitsLog : .cancelled
                     }
                     if known.recovered == nil {
-                        let recipient = transfer.named.recipient.description
-                        row.meantID = try meant?.id(insteadOf: written.id, to: recipient, effect: transfer.effect)
+                        row.meantID = try meant?.id(
+                            insteadOf: written.id, of: transfer.named.summary.amount,
+                            to: transfer.named.recipient.description, effect: transfer.effect)
                     }
                 } catch let error as SignerError {
                     row.refuse(error)

@@ -15,6 +15,8 @@ struct MeantPayments {
     private var announcedIDs: Set<String> = []
     /// The IDs that may yet be paid, by their recipients.
     private var pending: [String: [String]] = [:]
+    /// The first of them for each amount, because a row's recipient can be wrong too.
+    private var pendingAmounts: [String: String] = [:]
 
     /// - Parameters:
     ///   - ids: those of the request.
@@ -26,26 +28,34 @@ struct MeantPayments {
             let unpaid = try records.unpaidReports(ofList: list, caller: caller).compactMap { $0.payment.id }
             covered.formUnion(unpaid.map { PaymentID($0).text })
         }
-        for payment in try records.pendingPayments() { add(pending: payment.id, to: payment.summary.recipient) }
+        for payment in try records.pendingPayments() {
+            add(pending: payment.id, of: payment.summary.amount, to: payment.summary.recipient)
+        }
         for name in try records.announcedLists(of: caller) {
             for row in try records.announcedRows(ofList: name, caller: caller) {
                 let id = PaymentID(row.id)
                 announcedIDs.insert(id.text)
-                if try records.report(withID: id, caller: caller) == nil { add(pending: id.text, to: row.to) }
+                guard try records.report(withID: id, caller: caller) == nil else { continue }
+                add(pending: id.text, of: row.amount, to: row.to)
             }
         }
     }
 
-    private mutating func add(pending id: String?, to recipient: String?) {
-        guard let id, let recipient, !covered.contains(PaymentID(id).text) else { return }
-        pending[recipient, default: []].append(id)
+    private mutating func add(pending id: String?, of amount: String?, to recipient: String?) {
+        guard let id, !covered.contains(PaymentID(id).text) else { return }
+        if let recipient { pending[recipient, default: []].append(id) }
+        if let amount = amount.flatMap(WrittenPayment.plain), pendingAmounts[amount] == nil {
+            pendingAmounts[amount] = id
+        }
     }
 
-    /// The same transfer under another ID, or else any payment to the recipient that may yet be paid.
-    func id(insteadOf id: PaymentID, to recipient: String, effect: [UInt8]) throws -> String? {
+    /// The same transfer under another ID, or any payment to the recipient or of the amount that may yet be paid.
+    func id(insteadOf id: PaymentID, of amount: String?, to recipient: String, effect: [UInt8]) throws -> String? {
         guard !announcedIDs.contains(id.text) else { return nil }
         let open = pending[recipient] ?? []
         let equal = try records.idsOfPayments(withEffect: effect).filter { !covered.contains(PaymentID($0).text) }
-        return equal.first(where: open.contains) ?? open.first ?? equal.last
+        if let toRecipient = equal.first(where: open.contains) ?? open.first { return toRecipient }
+        if let amount = amount.flatMap(WrittenPayment.plain), let ofAmount = pendingAmounts[amount] { return ofAmount }
+        return equal.last
     }
 }

@@ -76,7 +76,7 @@ struct WrittenPayment: Sendable {
     }
 
     /// Without leading and trailing zeros.
-    private static func plain(_ amount: String) -> String? {
+    static func plain(_ amount: String) -> String? {
         let words = amount.split(separator: " ")
         guard words.count == 2, let number = Amount(String(words[0]), decimals: 36) else { return nil }
         return "\(number) \(words[1])"

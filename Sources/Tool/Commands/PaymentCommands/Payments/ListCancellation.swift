@@ -89,9 +89,11 @@ struct ListCancellation {
 
     /// Finds the file's list, and what cancelling it would do.
     ///
-    /// - Parameter isNamed: false if the name is only a default, which gives way to the list that has the file's IDs.
+    /// - Parameters:
+    ///   - isNamed: false if the name is only a default, which gives way to the list that has the file's IDs.
+    ///   - trustsUnknownIDs: whether the sender has confirmed that such rows stand for no other payments.
     init(
-        planning list: PaymentList, from sender: String?, named name: String?, isNamed: Bool,
+        planning list: PaymentList, from sender: String?, named name: String?, isNamed: Bool, trustsUnknownIDs: Bool,
         through client: SignerClient
     ) async throws {
         self.sender = sender
@@ -112,7 +114,7 @@ struct ListCancellation {
         }
         if !isNamed, let current = FileLists(holding: payments).current { listName = current }
         try await ask(client, isDryRun: true)
-        if refuseMistypedIDs() { try await ask(client, isDryRun: true) }
+        if !trustsUnknownIDs, refuseMistypedIDs() { try await ask(client, isDryRun: true) }
     }
 
     /// Leaves out each row with an unknown ID that may stand for another payment.
@@ -124,9 +126,9 @@ struct ListCancellation {
             guard let number = row.number, let meant = row.result.meantID else { continue }
             refused.insert(number)
             let sentence =
-                "The signer has never seen the ID \(row.id.quoted), but it has \(meant.quoted) to the same recipient. "
-                + "If you mean that payment, correct the ID or the choice of the ID column. Otherwise, delete the row, "
-                + "which is paid only if someone sends it."
+                "The signer has never seen the ID \(row.id.quoted), but it has \(meant.quoted) with the same recipient "
+                + "or amount. If you mean that payment, correct the row or the choice of the ID column. If this row is "
+                + "another one that was never sent, add --never-sent."
             ownFaults.append(PaymentList.Fault(row: number, sentence))
         }
         requested.removeAll { refused.contains($0.number) }

@@ -101,6 +101,9 @@ struct SendCommand: ToolCommand {
     @Flag(help: "Cancel all payments of the list in --file that aren't signed yet.")
     var cancel = false
 
+    @Flag(help: "With --cancel, confirm that the IDs which the signer has never seen aren't mistyped.")
+    var neverSent = false
+
     @Option(help: ArgumentHelp("The address to pay from. (default: the signer's first)", valueName: "address"))
     var from: String?
 
@@ -138,6 +141,7 @@ struct SendCommand: ToolCommand {
         guard file != nil || !cancel else {
             throw ValidationError("--cancel requires --file. For one payment, use renclave payments cancel.")
         }
+        guard cancel || !neverSent else { throw ValidationError("--never-sent requires --cancel.") }
         guard !cancel || !hold && !again && !correct else {
             throw ValidationError("--cancel can't be combined with --hold, --again or --correct.")
         }
@@ -292,7 +296,8 @@ struct SendCommand: ToolCommand {
         of list: PaymentList, named name: String?, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
         var work = try await ListCancellation(
-            planning: list, from: from, named: name, isNamed: listName != nil, through: client)
+            planning: list, from: from, named: name, isNamed: listName != nil, trustsUnknownIDs: neverSent,
+            through: client)
         let question = work.question
         var interruption: (any Error)?
         if let question, !dryRun {
