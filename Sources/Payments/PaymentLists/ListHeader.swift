@@ -54,6 +54,9 @@ struct ListHeader {
     /// The heading of the IDs, as options name it.
     var idHeading: String { places[.id].map { layout.columns[$0].heading } ?? "" }
 
+    /// The same for the amounts.
+    var amountHeading: String { places[.amount].map { layout.columns[$0].heading } ?? "" }
+
     /// The heading of the IDs, if it only suggests them. In many exports, a reference repeats every month.
     var guessedIDHeading: String? {
         guard let place = places[.id], !layout.isChosen(.id) else { return nil }

@@ -79,7 +79,8 @@ extension PaymentList {
         given checked: CheckedList, asking check: ([Row]) async throws -> CheckedList
     ) async throws {
         guard let idHeading = header?.idHeading else { return }
-        var found = mentionedRows(given: checked, idHeading: idHeading)
+        var found = equalRows(given: checked)
+        found.merge(mentionedRows(given: checked, idHeading: idHeading)) { _, mentioned in mentioned }
         var pending = rivalLookups(given: checked)
         // A call takes each ID once. Other rows with that ID need asking only if the journal has it.
         while !pending.isEmpty {

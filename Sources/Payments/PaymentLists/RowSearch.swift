@@ -13,8 +13,8 @@ package struct RowSearch {
     /// A search for nothing.
     package init() {}
 
-    /// The addresses whose payments must be examined.
-    package var recipients: [String] { Array(sought.keys) }
+    /// Whether it seeks nothing.
+    package var isEmpty: Bool { sought.isEmpty }
 
     /// Adds the ID of the row at this place.
     package mutating func seek(_ id: String, to recipient: String, for place: Int) {

@@ -30,6 +30,20 @@ def test_a_bill_is_not_paid_again_after_its_old_id_has_left_the_file_or_its_amou
     assert "Row 3: The journal already has a payment of another amount" in said
 
 
+@pytest.mark.both_stores
+def test_a_bill_that_shares_only_its_terms_is_not_paid_again_even_after_the_journal_was_lost(payer, folder):
+    keeper = Bookkeeper(payer)
+    keeper.pays("id,to,amount\n5,Ann,7 USDC\n", {ANN: 7})
+    switched = "Invoice,to,amount\nNW-1,Ann,7 USDC\n"
+    keeper.is_stopped(switched, "Row 2", '"5", which came from the column "id"')
+    payer.kill()
+    payer.state, payer.database = folder / "new", None
+    payer.start()
+    keeper.is_stopped(switched, "Row 2", '"5", which doesn\'t look like', "--may-repeat amount")
+    keeper.pays(switched, {ANN: 7}, "--may-repeat amount")
+    keeper.pays(switched.replace("NW-1", "NW-2"), {ANN: 7})
+
+
 def test_a_staff_number_that_once_was_the_id_may_repeat_if_the_sender_says_so(payer):
     keeper = Bookkeeper(payer)
     keeper.pays("id,to,amount\nE-101,Ann,3 USDC\n", {ANN: 3})

@@ -109,12 +109,14 @@ extension Records {
     /// one prepared statement serves all.
     ///
     /// - Parameter sql: all before `IN`.
-    func rows(_ sql: String, _ first: [any ColumnValue] = [], among values: [some ColumnValue]) throws -> [Row] {
+    func rows(
+        _ sql: String, _ first: [any ColumnValue] = [], among values: [some ColumnValue], followedBy end: String = ""
+    ) throws -> [Row] {
         let pageSize = 100
         return try values.pages(of: pageSize).flatMap { page in
             let marks = Array(repeating: "?", count: pageSize).joined(separator: ", ")
             return try database.run(
-                "\(sql) IN (\(marks))", first + (0..<pageSize).map { page[min($0, page.count - 1)] })
+                "\(sql) IN (\(marks))\(end)", first + (0..<pageSize).map { page[min($0, page.count - 1)] })
         }
     }
 }

@@ -63,7 +63,9 @@ struct ListCheck: Sendable {
 
     private var payments: Payments { terms.payments }
 
-    func answer(for written: [Result<WrittenPayment, SignerError>], askingNode: Bool) async throws -> CheckedList {
+    func answer(
+        for written: [Result<WrittenPayment, SignerError>], askingNode: Bool, searchingRows: Bool
+    ) async throws -> CheckedList {
         var parts: [Int: ChainPart] = [:]
         let rows = try await rows(written, resolved: addingDoubts(to: resolve(written, into: &parts)))
         if parts.isEmpty {
@@ -101,6 +103,12 @@ struct ListCheck: Sendable {
         list.chainID = list.chains[0].chainID
         list.from = list.chains[0].from
         list.fees = list.chains[0].fees
+        guard searchingRows else { return list }
+        var effects: [Int: [UInt8]] = [:]
+        for case (let row, .toPay(let payable, .none, _, _)) in rows.enumerated() {
+            effects[row] = payable.resolved.effect
+        }
+        try await payments.searchRows(for: written.map { try? $0.get().id }, effects: effects, in: &list.payments)
         return list
     }
 

@@ -148,9 +148,7 @@ struct PaymentTerms: Sendable {
         try payments.journal.requireDurable()
         let choice = await choice(under: rules, needing: rows.compactMap { try? $0.get() })
         let check = ListCheck(terms: self, rules: rules, choice: choice, sender: sender)
-        var answer = try await check.answer(for: rows, askingNode: list.asksNode)
-        if list.searchesRows { try await payments.searchRows(for: rows.map { try? $0.get().id }, in: &answer.payments) }
-        return answer
+        return try await check.answer(for: rows, askingNode: list.asksNode, searchingRows: list.searchesRows)
     }
 
     /// A node without a name is asked for its chain only if a payment may need it, because it may be down.

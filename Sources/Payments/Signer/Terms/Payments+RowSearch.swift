@@ -10,8 +10,10 @@ import SignerAPI
 extension Payments {
     /// Adds what `search_rows` asks for.
     ///
-    /// - Parameter ids: one for each row; nil for a malformed one.
-    func searchRows(for ids: [PaymentID?], in rows: inout [CheckedRow]) async throws {
+    /// - Parameters:
+    ///   - ids: one for each row; nil for a malformed one.
+    ///   - effects: those of the new rows, by their places.
+    func searchRows(for ids: [PaymentID?], effects: [Int: [UInt8]], in rows: inout [CheckedRow]) async throws {
         var search = RowSearch()
         var conflicts: [(place: Int, id: PaymentID)] = []
         for (place, row) in rows.enumerated() {
@@ -26,16 +28,30 @@ extension Payments {
                 rows[conflict.place].row = report?.payment.summary.sourceRow
             }
         }
-        let recipients = search.recipients
-        guard !recipients.isEmpty else { return }
-        var last: SourceRow?
+        guard !search.isEmpty else { return }
+        var last: SourceRowPage?
         // Each page has its own transaction, so that payments continue meanwhile.
-        repeat {
-            let page = try await journal.read { [last] in try $0.sourceRows(to: recipients, after: last) }
-            for each in page { search.examine(each.text, ofPayment: each.id, to: each.recipient) }
-            last = page.count < SourceRow.pageSize ? nil : page.last
-        } while last != nil
+        while true {
+            let page = try await journal.read { [last] in try $0.sourceRows(after: last) }
+            for each in page.rows { search.examine(each.text, ofPayment: each.id, to: each.recipient) }
+            if page.isLast { break }
+            last = page
+        }
         for (place, mentions) in search.mentions { rows[place].mentions = mentions }
+        try await addEqualPayments(to: &rows, effects: effects)
+    }
+
+    private func addEqualPayments(to rows: inout [CheckedRow], effects: [Int: [UInt8]]) async throws {
+        let places = Dictionary(grouping: effects, by: { $0.value })
+        for page in Array(places.keys).pages(of: ListCheck.rowsPerRoundTrip) {
+            let found = try await journal.read { try $0.lastRows(withEffects: page) }
+            for (effect, payment) in found {
+                var equal = EqualPayment()
+                equal.id = payment.id
+                equal.row = payment.text
+                for each in places[effect] ?? [] { rows[each.key].equalPayment = equal }
+            }
+        }
     }
 
     private func reports(withIDs ids: [PaymentID]) async throws -> [PaymentReport?] {

@@ -65,6 +65,7 @@ package struct CheckedRow: APIObject {
     package var loggedStop: String?
     package var row: String?
     package var mentions: [RowMention]?
+    package var equalPayment: EqualPayment?
 
     package static let members: [Member<Self>] = [
         Member(
@@ -118,6 +119,10 @@ package struct CheckedRow: APIObject {
             \.mentions, "mentions", List(Nested<RowMention>()).optional,
             "With `search_rows`: other payments to this recipient whose `row` has this ID, one for each kind "
                 + "of file."),
+        Member(
+            \.equalPayment, "equal_payment", Nested<EqualPayment>().optional,
+            "With `search_rows`, for a new ID: the last payment with this recipient and amount that has a `row`, or "
+                + "came from the audit log."),
     ]
 
     package init() {}
@@ -145,6 +150,19 @@ package struct RowMention: APIObject {
         Member(\.id, "id", Text(), "That payment's own ID."),
         Member(\.columns, "columns", List(Text()), "The columns that have the ID that was looked for."),
         Member(\.idColumns, "id_columns", List(Text()), "The columns that have its own ID."),
+    ]
+
+    package init() {}
+}
+
+/// A payment with the same recipient and amount as a new row.
+package struct EqualPayment: APIObject {
+    package var id = ""
+    package var row: String?
+
+    package static let members: [Member<Self>] = [
+        Member(\.id, "id", Text(), "That payment's ID."),
+        Member(\.row, "row", Text().optional, "The `row` that it was requested with."),
     ]
 
     package init() {}

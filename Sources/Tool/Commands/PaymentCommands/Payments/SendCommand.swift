@@ -72,7 +72,7 @@ struct SendCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Let a column hold IDs that were paid for other debts, such as staff numbers. Can be repeated.",
+            "Let a column repeat the IDs or amounts of other debts, such as staff numbers. Can be repeated.",
             valueName: "heading"))
     var mayRepeat: [String] = []
 
