@@ -93,7 +93,7 @@ def test_a_failed_start_still_shows_the_words_and_how_to_continue(one):
     one.write("opt/bin/systemctl", '#!/bin/sh\n[ "$1" != start ] && [ "$1" != is-active ]', 0o755)
     shown = one.run(f"{INIT} --no-tpm --address 127.0.0.1:{one.port} --member alice", code=1)
     one.write("opt/bin/systemctl", working, 0o755)
-    words, = (line for line in shown.splitlines() if line.startswith("Words"))
+    words, = (line.split(maxsplit=1)[1] for line in shown.splitlines() if line.startswith("Words"))
     assert "ceremony start treasury" in shown and f"run: sudo {INIT} --keep-identity" in shown
     assert words in one.run(f"{INIT} --keep-identity")
     assert one.get("/info", one.invitation("alice"))[0] == 200
