@@ -55,7 +55,7 @@ function progressOf(entry, isFrozen) {
     highlightsOf(entry).map(highlightNotice),
     state === "approved" && el("p", isFrozen ? "The caller won't get a signature while signing is frozen."
       : "The caller can now go ahead, unless a budget has run out or signing is frozen."),
-    state === "stale" && el("p", "You can approve this once the caller asks again. A running signer does that by itself."),
+    state === "stale" && el("p", "Approve this once the caller asks again, which a running signer does by itself."),
     rejection && el("p", foreign(rejection.name), " rejected it: “", foreign(rejection.reason), "”"),
     transaction && el("p", "Transaction ", el("code", transaction)),
     el("p.muted.people", names.length > 0 && ["Approved by ", listed(names), ". "],
