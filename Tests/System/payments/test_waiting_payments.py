@@ -8,6 +8,7 @@ import pytest
 from evm_chain import CHAIN_ID, decoded
 from geth_node import METHODS, SEND, HTTPFailure
 from geth_pool import Refusal
+from instances import wait_until
 from payer import ANN, LARGE, Payer, PayoutOffice, raising
 
 
@@ -188,3 +189,27 @@ def test_a_signer_that_starts_during_a_freeze_takes_a_cancellation(own_payer):
     payer.reaches("mistake", "cancelled")
     payer.order("next", "0.1 ETH")
     assert mine_all(payer, 1) == [10**17]
+
+
+def test_a_signer_that_starts_beside_a_locked_enclave_takes_cancellations_and_pays_the_rest_after_the_unlock(own_payer):
+    payer, office = own_payer.start(), own_payer.office
+    office.instance.restart("enclave")
+    for name, amount, fields in ("mistake", 2, {}), ("row", 3, {"list": "June"}), ("by hand", 4, {}), ("kept", 1, {}):
+        assert payer.order(name, f"0.{amount} ETH", **fields)["goes_on"]
+    payer.kill()
+    by_hand = office.trial.run(payer.gateway.url, f"renclave payments cancel 'by hand' --yes {payer.own_options}", 1)
+    assert "The cancellation is stored" in by_hand.stderr
+    signer = payer.start().signer
+    assert signer.ask("ready") == (503, {"status": "awaiting_enclave"})
+    assert payer.order("new")["reason"] == "gateway_unavailable" and "kept" in payer.tool("list").stdout
+    assert "The cancellation is stored" in payer.tool("cancel mistake --yes", code=1).stderr
+    rows = signer.ask("lists/cancel", {"list": "June", "payments": [{"id": "unseen", "to": "Ann", "amount": "1 ETH"}]})
+    assert {row["id"]: row["outcome"] for row in rows[1]["payments"]} == {"unseen": "invalid", "row": "awaits_log"}
+
+    office.trial.unlock(office.instance)
+    assert office.inbox.call("/rules", office.rules)[0] == 200
+    wait_until("the signer is ready", lambda: signer.ask("ready")[0] == 200)
+    for name in "mistake", "row", "by hand":
+        payer.reaches(name, "cancelled")
+    assert mine_all(payer, 1) == [10**17] and len(payer.gateway.signed) == 1
+    payer.stop()

@@ -13,12 +13,13 @@ from caller_machine import USER, CallerMachine
 from eth_account import Account
 from eth_account.hdaccount import Mnemonic
 from evm import DOLLAR
+from geth_node import METHODS, HTTPFailure
 from http_double import JSONServer
 from imported_keys import SECRET
 from installation import ROOT_ENVIRONMENT, Installation
 from instances import MEMBER_ENVIRONMENT, another_build, ask, find_executables, wait_until
 from needs import find_tool, lacks_tool
-from payer import call_data
+from payer import call_data, raising
 from readers import MOST_COMMANDS, Backend, Readers
 from terminal import converse
 
@@ -173,6 +174,9 @@ def change_service(company, node, backend):
         assert machine.settings() == before
     company.type("payouts", "sudo renclave service --max-fee '0.02 ETH'")
     assert [path.name for path, text in machine.settings().items() if text != before[path]] == ["payouts.conf"]
+    node.faults |= dict.fromkeys(METHODS, raising(HTTPFailure(502)))
+    assert re.search("Ready +no\\s+Your signer can't pay on base", company.status("payouts"))
+    node.faults.clear()
 
 
 class Signer:
