@@ -72,7 +72,8 @@ package struct CancelledRow: APIObject {
         Member(\.payment, "payment", Nested<ReportedPayment>().optional, "The payment, if the signer has received it."),
         Member(
             \.meantID, "other_id", Text().optional,
-            "For an ID that the signer has never seen: a payment with its recipient or amount that you may have meant."),
+            "For an ID that the signer has never seen: a payment with its recipient or amount that you may "
+                + "have meant."),
     ]
 
     package init() {}
