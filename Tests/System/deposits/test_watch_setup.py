@@ -11,10 +11,9 @@ from json_servers import HostileGateway
 from payer import raising
 
 
-def refusal(watch, options, code):
-    return watch.business.run(
-        f"renclave signer hot {watch.business.node} {PAYOUTS} --listen 127.0.0.1:0 --state {watch.state} {options}",
-        code).stderr
+def refusal(watch, options, code, state=None):
+    command = f"renclave signer hot {watch.business.node} {PAYOUTS} --listen 127.0.0.1:0"
+    return watch.business.run(f"{command} --state {state or watch.state} {options}", code).stderr
 
 
 def test_a_signer_does_not_start_if_it_could_never_watch(watch):
@@ -94,11 +93,11 @@ def test_bad_calls_change_nothing_and_addresses_are_derived_within_the_callers_l
         assert (watch.status()["addresses"], watch.status()["addresses_read"]) == (26, count)
 
 
-def test_a_locked_enclave_stops_a_start_and_a_running_watcher_finds_its_first_deposit_after_the_unlock(watch):
+def test_a_locked_enclave_stops_a_first_start_and_a_running_watcher_finds_its_first_deposit_after_the_unlock(watch):
     business = watch.start().business
     watch.pay(1, 10)
     business.instance.restart("enclave")
-    assert "locked" in refusal(watch, shlex.join(watch.options()), 1)
+    assert "locked" in refusal(watch, shlex.join(watch.options()), 1, state=f"{watch.state}-new")
     watch.highest = 1
     watch.received()
     watch.round()
