@@ -52,13 +52,14 @@ struct EditOrderTests {
         // A change for single rules can really pass requests on to others.
         guard choice == .fitting, kind != .removeBudget else { return }
         let marked = after.changes(from: before, quote: ForeignText.quoted).filter(\.permitsMore).map(\.text)
-        // A new limit continues a removed one's budget, also on another chain.
+        // A new limit continues a removed one's budget, also on another chain or with a higher amount.
         let used = Set(before.rules.flatMap(\.budgets).map(\.name))
-        let continued = before.budgets.filter { !used.contains($0.name) }.map {
-            "\"\($0.name)\" now covers DIFFERENT ASSETS"
-        }
-        let asked = kind.onlyTightens ? [] : ["is new", "changes"] + continued
-        #expect(marked.filter { text in !asked.contains(where: text.hasSuffix) } == [], story)
+        let unused = kind.onlyTightens ? [] : before.budgets.map(\.name).filter { !used.contains($0) }
+        let moved = unused.map { "\"\($0)\" now covers DIFFERENT ASSETS" }
+        let raised = unused.map { "The budget \"\($0)\" changes from " }
+        let asked = kind.onlyTightens ? [] : ["is new", "changes"] + moved
+        let alarms = marked.filter { !asked.contains(where: $0.hasSuffix) && !raised.contains(where: $0.hasPrefix) }
+        #expect(alarms == [], story)
     }
 
     @Test("a limit for all wallets is refused behind the approvals for one of them")
